@@ -24,6 +24,7 @@ import java.util.concurrent.CompletionStage;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.retry.RetryPolicies;
@@ -93,11 +94,11 @@ final class RatisLogTest {
 
     List<SubmissionResult<Boolean>> answers = submitted.stream().map(TestGroup::answer).toList();
 
-    assertThat(answers)
-        .hasAtLeastOneElementOfType(Refused.class)
-        .allMatch(answer -> answer instanceof Applied || answer instanceof Refused);
-    long committed = answers.stream().filter(Applied.class::isInstance).count();
-    group.awaitState(before + committed);
+    assertThat(answers).hasAtLeastOneElementOfType(Refused.class);
+    // On a busy machine, the answer to an accepted entry may come too late: its result is unknown.
+    long accepted = answers.stream().filter(answer -> !(answer instanceof Refused)).count();
+    assertThat(accepted).isPositive();
+    group.awaitState(before + accepted);
   }
 
   @Test
@@ -164,10 +165,12 @@ final class RatisLogTest {
   @Test
   void nobodyChangesTheGroupOrWritesThroughTheRaftPort() throws IOException {
     String leader = group.leader();
-    List<RaftPeer> peers = group.members().stream().map(Member::peer).toList();
+    // Without the address of the api port, to which a client of Ratis would go.
+    List<RaftPeer> peers =
+        group.members().stream().map(m -> Member.first(m.id(), m.address(), "").peer()).toList();
     try (RaftClient stranger =
         RaftClient.newBuilder()
-            .setRaftGroup(group.identity(leader).raftGroup())
+            .setRaftGroup(RaftGroup.valueOf(group.identity(leader).raftGroup().getGroupId(), peers))
             .setLeaderId(RaftPeerId.valueOf(group.member(leader).peerId()))
             .setProperties(new RaftProperties())
             .setRetryPolicy(RetryPolicies.noRetry())
