@@ -66,6 +66,9 @@
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
 
+    <!-- Most tests end before the JVM's second tier would pay off, and it competes with the tested processes. -->
+    <test.jvm>-XX:TieredStopAtLevel=1</test.jvm>
+
     <!-- check, apply or skip -->
     <format>check</format>
   </properties>
@@ -202,6 +205,9 @@
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(sources|test-sources)/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF</arg>
+              <!-- The compiler ends long before the JVM's second tier would pay off. -->
+              <arg>-J-XX:TieredStopAtLevel=1</arg>
+              <arg>-J-XX:+UseSerialGC</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
@@ -231,7 +237,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Xshare:auto -Dslf4j.internal.verbosity=ERROR</argLine>
+            <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseSerialGC ${test.jvm} -Dslf4j.internal.verbosity=ERROR</argLine>
             <trimStackTrace>true</trimStackTrace>
           </configuration>
         </plugin>
@@ -239,7 +245,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Xshare:auto -Dslf4j.internal.verbosity=ERROR</argLine>
+            <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseSerialGC ${test.jvm} -Dslf4j.internal.verbosity=ERROR</argLine>
           </configuration>
           <executions>
             <execution>

@@ -9,6 +9,10 @@
   <artifactId>primacy-simulation</artifactId>
   <name>Primacy simulation</name>
   <description>Runs the production core in a simulated world, and searches for runs that break an invariant.</description>
+  <properties>
+    <!-- A search runs long enough for all tiers of the JVM. -->
+    <test.jvm>-Xmn64m</test.jvm>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>dev.primacy</groupId>

@@ -183,6 +183,10 @@ public final class PrivateCa {
   private static void keytool(Path store, String... arguments) throws IOException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
+    command.addAll(List.of("-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"));
+    // The store is temporary, so it needs none of the slow protection against guessing.
+    command.add("-J-Dkeystore.pkcs12.keyPbeIterationCount=1");
+    command.add("-J-Dkeystore.pkcs12.certProtectionAlgorithm=NONE");
     command.addAll(List.of(arguments));
     command.addAll(
         List.of(
