@@ -28,6 +28,7 @@ import dev.primacy.postgres.DebianCluster;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.PostgresPrerequisites;
 import dev.primacy.replication.LocalPostgres;
+import dev.primacy.tls.TlsFiles;
 import dev.primacy.wire.ReportWriter;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
@@ -39,6 +40,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,6 +55,7 @@ public final class Agent implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Agent.class);
 
   private static final int FEATURE_LEVEL = 1;
+  private static final int CERTIFICATE_SECONDS = 5;
 
   private final AgentSettings settings;
   private final AgentStateFile promises;
@@ -145,6 +148,16 @@ public final class Agent implements AutoCloseable {
             .unstarted(loop);
   }
 
+  /** Repeats the report, because a renewed certificate does not show on an open connection. */
+  private void reportCertificate(TlsFiles own) {
+    var _ =
+        redial.scheduleWithFixedDelay(
+            () -> answer(link -> link.answer(ConnectionSecurity.status(own))),
+            1,
+            CERTIFICATE_SECONDS,
+            TimeUnit.SECONDS);
+  }
+
   private void tellCertificate(GaugeReadings page) {
     settings.tls().ifPresent(own -> page.set(AgentMetric.CERTIFICATE, own.remaining().toSeconds()));
   }
@@ -184,6 +197,7 @@ public final class Agent implements AutoCloseable {
     Agent agent = new Agent(settings, onTurn);
     agent.control.start();
     agent.links.open();
+    settings.tls().ifPresent(agent::reportCertificate);
     return agent;
   }
 

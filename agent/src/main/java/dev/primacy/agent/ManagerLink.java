@@ -4,6 +4,7 @@ import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.AgentServiceGrpc;
+import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.api.v1.HandOverRequest;
 import dev.primacy.api.v1.HandoverServiceGrpc;
 import dev.primacy.api.v1.Hello;
@@ -146,6 +147,11 @@ final class ManagerLink implements AutoCloseable {
   /** Sends the agent's copy of the cluster's record. Only the manager that asked for it uses it. */
   synchronized void answer(KeptRecord record) {
     answer(AgentMessage.newBuilder().setRecord(record));
+  }
+
+  /** Tells the manager how long the certificate of this agent is still valid. */
+  synchronized void answer(CertificateStatus certificate) {
+    answer(AgentMessage.newBuilder().setCertificate(certificate));
   }
 
   private void answer(AgentMessage.Builder message) {

@@ -1,5 +1,6 @@
 package dev.primacy.api;
 
+import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.ChannelCredentials;
@@ -36,5 +37,13 @@ public final class ConnectionSecurity {
                 .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
                 .build())
         .orElseGet(InsecureServerCredentials::create);
+  }
+
+  /** Returns how long the certificate of this process is still valid. */
+  public static CertificateStatus status(TlsFiles own) {
+    return CertificateStatus.newBuilder()
+        .setHolder(own.holder().toString())
+        .setRemainingSeconds(own.remaining().toSeconds())
+        .build();
   }
 }

@@ -13,6 +13,7 @@ import dev.primacy.api.v1.DomainProto;
 import dev.primacy.api.v1.FailoverProto;
 import dev.primacy.api.v1.GoalProto;
 import dev.primacy.api.v1.InspectionProto;
+import dev.primacy.api.v1.MaintenanceProto;
 import dev.primacy.api.v1.ManagerProto;
 import dev.primacy.api.v1.OperationProto;
 import dev.primacy.api.v1.OperatorProto;
@@ -50,6 +51,7 @@ class WireCompatibilityTest {
         RecoveryProto.getDescriptor(),
         PolicyProto.getDescriptor(),
         CommitsProto.getDescriptor(),
+        MaintenanceProto.getDescriptor(),
         InspectionProto.getDescriptor(),
         StateProto.getDescriptor());
   }

@@ -48,12 +48,30 @@ class TlsIT {
     failOver(cluster);
 
     replaceCa(cluster.plan().tls());
+    await()
+        .atMost(RealCluster.SOON)
+        .untilAsserted(() ->
+            assertThat(String.join("\n", Run.of(cluster, "status").out()))
+                .contains("manager m2 expires in 0 days", "agent demo/n3 expires in 0 days"));
     ManagerId leader = CLUSTER.ground().leader();
     cluster.killManager(leader); // all connections to it begin anew
     cluster.startManager(leader);
     cluster.awaitManagers(RealCluster.WELL_AGAIN);
     failOver(cluster);
     CLUSTER.requireAllRows(writer);
+  }
+
+  @Test
+  void theHistoryShowsWhoGaveWhichOrderAndWhatBecameOfIt() {
+    LocalCluster cluster = CLUSTER.cluster();
+    var _ = CLUSTER.awaitSteady();
+    assertThat(Run.of(cluster, "remove-node", cluster.primary().name()).exit()).isEqualTo(1);
+    await()
+        .atMost(RealCluster.SOON)
+        .untilAsserted(() ->
+            assertThat(String.join("\n", Run.of(cluster, "history").out()))
+                .containsPattern("operator local at 127.0.0.1 +CreateCluster.* answered")
+                .containsPattern("RemoveNode node=n. +error: .* it is the primary"));
   }
 
   /** Their limits are per address, so the cluster does not notice these strangers. */

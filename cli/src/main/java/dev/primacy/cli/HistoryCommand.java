@@ -12,7 +12,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "history",
     mixinStandardHelpOptions = true,
-    description = "Lists the changes of primary that the managers still have on record.")
+    description = "Lists the latest changes of primary, and who gave which order.")
 final class HistoryCommand implements Runnable {
 
   @Mixin private RemoteOptions remote;

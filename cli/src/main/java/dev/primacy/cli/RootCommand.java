@@ -36,6 +36,7 @@ import picocli.CommandLine.Command;
       RestartCommand.class,
       ResumeCommand.class,
       ReinitCommand.class,
+      RemoveNodeCommand.class,
       ExplainCommand.class,
       HistoryCommand.class,
       DsnCommand.class,

@@ -3,6 +3,7 @@ package dev.primacy.manager;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.AgentMessage;
+import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.api.v1.KeptRecord;
 import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.api.v1.PeerProbed;
@@ -32,6 +33,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
   // When the agent's reports were last confirmed. Only the stream's own thread uses this.
   private long answeredAt = System.nanoTime() - ANSWER_NANOS;
   private volatile String address = "";
+  private volatile Optional<CertificateStatus> certificate = Optional.empty();
   private volatile Optional<AgentReport> latest = Optional.empty();
 
   AgentStream(AgentStreams streams, ServerCallStreamObserver<ManagerMessage> answers) {
@@ -47,6 +49,10 @@ final class AgentStream implements StreamObserver<AgentMessage> {
 
   boolean hasStateFile() {
     return born;
+  }
+
+  Optional<CertificateStatus> certificate() {
+    return isLive() ? certificate : Optional.empty();
   }
 
   long instance() {
@@ -77,6 +83,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
       case ANSWERED -> answered(message.getAnswered());
       case INSPECTED -> inspected(message.getInspected());
       case RECORD -> told(message.getRecord());
+      case CERTIFICATE -> certificate = Optional.of(message.getCertificate());
       case KIND_NOT_SET -> {} // from a newer build
     }
   }

@@ -3,6 +3,7 @@ package dev.primacy.manager;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.AgentServiceGrpc;
+import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.KeptRecord;
 import dev.primacy.api.v1.ManagerMessage;
@@ -120,6 +121,15 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
     if (stream != null) {
       stream.send(message);
     }
+  }
+
+  /** Returns the certificates of a cluster's agents. */
+  synchronized List<CertificateStatus> certificates(ClusterId cluster) {
+    return streams.entrySet().stream()
+        .filter(node -> node.getKey().cluster().equals(cluster))
+        .flatMap(node -> node.getValue().stream())
+        .flatMap(stream -> stream.certificate().stream())
+        .toList();
   }
 
   /** Returns the queries for other activity on the agents' servers. */

@@ -1,6 +1,7 @@
 package dev.primacy.manager;
 
 import dev.primacy.api.ConnectionSecurity;
+import dev.primacy.api.v1.OrderRecord;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.tls.ConnectionLimit;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
@@ -14,6 +15,7 @@ import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,7 +39,7 @@ final class ApiPort {
 
   private ApiPort() {}
 
-  static NettyServerBuilder server(ManagerSettings settings) {
+  static NettyServerBuilder server(ManagerSettings settings, Consumer<OrderRecord> history) {
     Address address = settings.self().api();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
@@ -56,7 +58,7 @@ final class ApiPort {
             .permitKeepAliveTime(1, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
             // gRPC runs the last interceptor first.
-            .intercept(new OrderLog())
+            .intercept(new OrderLog(history))
             .intercept(new ControlCharacterFilter());
     return settings.tls().isPresent() ? builder.intercept(new CallerCheck()) : builder;
   }

@@ -1,6 +1,5 @@
 package dev.primacy.manager;
 
-import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.FailoverFinding;
 import dev.primacy.api.v1.FailoverRequest;
 import dev.primacy.api.v1.FailoverResponse;
@@ -60,10 +59,7 @@ final class ForcedFailoverHandler {
         return answer(plan, view, index.getAsLong());
       }
     }
-    throw Refusal.of(
-            Refusal.Reason.STALE,
-            "the cluster kept changing, so nothing was ordered; repeat the command")
-        .toException();
+    throw OperatorOrderWriter.keptChanging();
   }
 
   /** Whether the operator has attested and accepted everything that the managers cannot prove. */

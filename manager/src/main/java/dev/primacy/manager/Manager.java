@@ -29,6 +29,7 @@ public final class Manager implements AutoCloseable {
   private final TopologyPublisher topology;
   private final ControlLoop loop;
   private final HighWaterMarkFile marks;
+  private final OrderRecorder orders;
   private final Server server;
   private final HttpServer http;
   private final LeadershipMover placement;
@@ -66,8 +67,11 @@ public final class Manager implements AutoCloseable {
             snapshot -> published(snapshot, operations),
             this::fail,
             onTurn);
+    OperatorQuestions questions =
+        new OperatorQuestions(settings, log, loop::snapshots, peers, agents);
     OperatorRequestHandler operators =
-        new OperatorRequestHandler(settings, log, loop::snapshots, peers, agents, audit);
+        new OperatorRequestHandler(settings, log, questions, peers, agents, audit);
+    orders = new OrderRecorder(operators::recordOrder);
     RecoveryService recoveries =
         new RecoveryService(
             settings,
@@ -117,11 +121,11 @@ public final class Manager implements AutoCloseable {
     }
   }
 
-  private static Server serve(ManagerSettings settings, List<BindableService> services)
+  private Server serve(ManagerSettings settings, List<BindableService> services)
       throws IOException {
     HealthStatusManager health = new HealthStatusManager();
     NettyServerBuilder builder =
-        ApiPort.server(settings)
+        ApiPort.server(settings, orders::add)
             .addService(health.getHealthService())
             .addService(ProtoReflectionServiceV1.newInstance());
     services.forEach(builder::addService);
@@ -178,6 +182,7 @@ public final class Manager implements AutoCloseable {
     placement.close();
     marks.close();
     server.shutdownNow();
+    orders.close();
     topology.close();
     http.stop(0);
     loop.stop();

@@ -1,8 +1,10 @@
 package dev.primacy.manager;
 
+import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.PingResponse;
+import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.ManagerId;
@@ -17,15 +19,24 @@ final class ManagerStatusMapper {
 
   private ManagerStatusMapper() {}
 
-  /** Returns the managers as a member of the Raft group sees them. */
-  static List<ManagerStatus> of(ManagerSettings settings, LogStatus log, PeerManagers peers) {
-    return all(
-        settings,
-        peers,
-        self ->
-            self.setRole(role(log.role() == LogStatus.Role.LEADER))
-                .setApplied(log.applied())
-                .build());
+  /** Returns the managers and their certificates, as a member of the Raft group sees them. */
+  static StatusResponse.Builder of(ManagerSettings settings, LogStatus log, PeerManagers peers) {
+    SortedMap<ManagerId, Optional<PingResponse>> answers = peers.ping();
+    StatusResponse.Builder status = StatusResponse.newBuilder();
+    settings.tls().map(ConnectionSecurity::status).ifPresent(status::addCertificates);
+    answers.values().stream()
+        .flatMap(Optional::stream)
+        .filter(PingResponse::hasCertificate)
+        .forEach(answer -> status.addCertificates(answer.getCertificate()));
+    return status.addAllManagers(
+        all(
+            settings,
+            peers,
+            answers,
+            self ->
+                self.setRole(role(log.role() == LogStatus.Role.LEADER))
+                    .setApplied(log.applied())
+                    .build()));
   }
 
   /**
@@ -37,17 +48,17 @@ final class ManagerStatusMapper {
     return all(
         settings,
         peers,
+        peers.ping(),
         self -> self.setRole(ManagerRole.MANAGER_ROLE_WAITING).setWaits(why).build());
   }
 
   private static List<ManagerStatus> all(
       ManagerSettings settings,
       PeerManagers peers,
+      SortedMap<ManagerId, Optional<PingResponse>> answers,
       Function<ManagerStatus.Builder, ManagerStatus> self) {
     SortedMap<ManagerId, ManagerStatus> all = new TreeMap<>();
-    peers
-        .ping()
-        .forEach((id, answer) -> all.put(id, other(base(id, peers.others().find(id)), answer)));
+    answers.forEach((id, answer) -> all.put(id, other(base(id, peers.others().find(id)), answer)));
     all.put(
         settings.id(),
         self.apply(

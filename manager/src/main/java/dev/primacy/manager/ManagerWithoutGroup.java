@@ -96,7 +96,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
             own.api(),
             "api",
             () ->
-                ApiPort.server(settings)
+                ApiPort.server(settings, _ -> {}) // without a group, there is no history
                     .addService(this)
                     .addService(new Operators())
                     .addService(new Agents())

@@ -7,6 +7,7 @@ import dev.primacy.core.cluster.Names;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.decision.ClusterView;
+import io.grpc.StatusRuntimeException;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -51,5 +52,13 @@ interface OperatorOrderWriter {
                 Refusal.Reason.UNKNOWN_NODE,
                 "no node '%s' in %s; known: %s".formatted(name, state.id(), state.nodes().ids()))
             .toException());
+  }
+
+  /** The refusal after several attempts, each of which found the cluster changed. */
+  static StatusRuntimeException keptChanging() {
+    return Refusal.of(
+            Refusal.Reason.STALE,
+            "the cluster kept changing, so nothing was ordered; repeat the command")
+        .toException();
   }
 }

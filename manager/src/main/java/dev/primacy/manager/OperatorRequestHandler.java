@@ -11,10 +11,12 @@ import dev.primacy.api.v1.FailoverResponse;
 import dev.primacy.api.v1.ForwardRequest;
 import dev.primacy.api.v1.HistoryRequest;
 import dev.primacy.api.v1.HistoryResponse;
-import dev.primacy.api.v1.NodeProblem;
 import dev.primacy.api.v1.OperatorServiceGrpc;
+import dev.primacy.api.v1.OrderRecord;
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
+import dev.primacy.api.v1.RemoveNodeRequest;
+import dev.primacy.api.v1.RemoveNodeResponse;
 import dev.primacy.api.v1.RestartServerRequest;
 import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.api.v1.ResumeFailoversRequest;
@@ -31,25 +33,13 @@ import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.Names;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.OperationRecord;
 import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.decision.ClusterView;
-import dev.primacy.manager.ControlLoop.Snapshot;
-import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.ApiValueMapper;
-import dev.primacy.wire.ClusterStatusMapper;
-import dev.primacy.wire.NodeStatusMapper;
 import dev.primacy.wire.OperationMapper;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.time.Clock;
-import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.SortedSet;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -65,7 +55,7 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
 
   private final ManagerSettings settings;
   private final ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> log;
-  private final Supplier<SortedMap<ClusterId, Snapshot>> snapshots;
+  private final OperatorQuestions questions;
   private final PeerManagers peers;
   private final AgentStreams agents;
   private final Clock audit;
@@ -73,13 +63,13 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
   OperatorRequestHandler(
       ManagerSettings settings,
       ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> log,
-      Supplier<SortedMap<ClusterId, Snapshot>> snapshots,
+      OperatorQuestions questions,
       PeerManagers peers,
       AgentStreams agents,
       Clock audit) {
     this.settings = settings;
     this.log = log;
-    this.snapshots = snapshots;
+    this.questions = questions;
     this.peers = peers;
     this.agents = agents;
     this.audit = audit;
@@ -93,65 +83,17 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
 
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> answer) {
-    answer(
-        answer,
-        () -> {
-          if (!request.getCluster().isEmpty()) {
-            snapshot(request.getCluster());
-          }
-          StatusResponse.Builder response =
-              StatusResponse.newBuilder()
-                  .setAnsweredBy(settings.id().name())
-                  .setInsecureNetwork(settings.isExposed());
-          snapshots
-              .get()
-              .forEach((id, snapshot) -> {
-                if (request.getCluster().isEmpty() || request.getCluster().equals(id.name())) {
-                  response.addClusters(ClusterStatusMapper.of(snapshot.view(), snapshot.waiting()));
-                }
-              });
-          response.addAllManagers(ManagerStatusMapper.of(settings, log.status(), peers));
-          lost().forEach((id, nodes) -> response.addLost(ClusterStatusMapper.lost(id, nodes)));
-          return response.build();
-        });
+    answer(answer, () -> questions.status(request.getCluster()));
   }
 
   @Override
   public void explain(ExplainRequest request, StreamObserver<ExplainResponse> answer) {
-    answer(
-        answer,
-        () -> {
-          Snapshot snapshot = snapshot(request.getCluster());
-          ExplainResponse.Builder response =
-              ExplainResponse.newBuilder()
-                  .setCluster(request.getCluster())
-                  .setVerdict(ApiEnums.VERDICT.write(snapshot.view().judgement().verdict()))
-                  .setFailoverBudget(ClusterStatusMapper.failoverBudget(snapshot.view()));
-          snapshot.waiting().map(ApiEnums.NO_ACTION_REASON::write).ifPresent(response::setWaiting);
-          snapshot.view().judgement().evidence().stream()
-              .map(ApiValueMapper::sighting)
-              .forEach(response::addEvidence);
-          NoFailoverExplanation.of(snapshot.view()).ifPresent(response::setBestLeft);
-          snapshot.view().state().nodes().ids().stream()
-              .flatMap(id -> nodeProblem(snapshot.view(), id).stream())
-              .forEach(response::addNodeProblems);
-          operation(snapshot, request).map(OperationMapper::of).ifPresent(response::setOperation);
-          return response.build();
-        });
+    answer(answer, () -> questions.explain(request));
   }
 
   @Override
   public void history(HistoryRequest request, StreamObserver<HistoryResponse> answer) {
-    answer(
-        answer,
-        () ->
-            HistoryResponse.newBuilder()
-                .setCluster(request.getCluster())
-                .addAllOperations(
-                    snapshot(request.getCluster()).view().state().history().stream()
-                        .map(OperationMapper::of)
-                        .toList())
-                .build());
+    answer(answer, () -> questions.history(request.getCluster()));
   }
 
   @Override
@@ -171,7 +113,7 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
 
   /** Orders a switchover, if this manager leads. */
   SwitchoverResponse switchoverHere(SwitchoverRequest request) {
-    snapshot(request.getCluster());
+    questions.snapshot(request.getCluster());
     return SwitchoverHandler.asking(agents, orders()).order(request);
   }
 
@@ -190,7 +132,7 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
 
   /** Orders a forced failover, if this manager leads. */
   FailoverResponse failoverHere(FailoverRequest request) {
-    snapshot(request.getCluster());
+    questions.snapshot(request.getCluster());
     return new ForcedFailoverHandler(orders()).order(request);
   }
 
@@ -211,7 +153,7 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
 
   /** Allows automatic failovers again, if this manager leads. */
   ResumeFailoversResponse resumeHere(ResumeFailoversRequest request) {
-    snapshot(request.getCluster());
+    questions.snapshot(request.getCluster());
     return new ResumeFailoversHandler(orders()).order(request);
   }
 
@@ -220,7 +162,9 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
       RestartServerRequest request, StreamObserver<RestartServerResponse> answer) {
     answer(
         answer,
-        () -> new ServerRestartHandler(agents).order(snapshot(request.getCluster()), request));
+        () ->
+            new ServerRestartHandler(agents)
+                .order(questions.snapshot(request.getCluster()), request));
   }
 
   @Override
@@ -238,13 +182,43 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
 
   /** Orders that a standby's data are replaced, if this manager leads. */
   ReinitNodeResponse reinitHere(ReinitNodeRequest request) {
-    snapshot(request.getCluster());
+    questions.snapshot(request.getCluster());
     return new ReinitHandler(orders()).order(request);
+  }
+
+  @Override
+  public void removeNode(RemoveNodeRequest request, StreamObserver<RemoveNodeResponse> answer) {
+    ForwardRequest forwarded = ForwardRequest.newBuilder().setRemoveNode(request).build();
+    answer(
+        answer,
+        () ->
+            leaderElsewhere()
+                .map(leader -> peers.forward(leader, forwarded).getRemoveNode())
+                .orElseGet(() -> removeHere(request)));
+  }
+
+  /** Forgets a node, if this manager leads. */
+  RemoveNodeResponse removeHere(RemoveNodeRequest request) {
+    questions.snapshot(request.getCluster());
+    return new RemoveNodeHandler(orders()).order(request);
+  }
+
+  /** Writes an answered order to the log, through the leader if that is another manager. */
+  void recordOrder(OrderRecord order) {
+    leaderElsewhere()
+        .ifPresentOrElse(
+            leader ->
+                peers.forward(leader, ForwardRequest.newBuilder().setRecordOrder(order).build()),
+            () -> recordOrderHere(order));
+  }
+
+  void recordOrderHere(OrderRecord order) {
+    record(new Entry(new Entry.Change.RecordOrder(OperationMapper.order(order)), audit.millis()));
   }
 
   private OperatorOrderWriter orders() {
     return new LoggedOrders(
-        cluster -> snapshot(cluster.name()).view(),
+        cluster -> questions.snapshot(cluster.name()).view(),
         entry -> submit(entry, "it may still take effect: check primacy history"),
         log,
         audit);
@@ -252,22 +226,6 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
 
   private Optional<ManagerId> leaderElsewhere() {
     return log.status().leader().filter(leader -> !leader.equals(settings.id()));
-  }
-
-  /**
-   * Returns the clusters whose agents follow a record that these managers do not have, with the
-   * nodes that say so.
-   */
-  private SortedMap<ClusterId, SortedSet<NodeId>> lost() {
-    SortedMap<ClusterId, SortedSet<NodeId>> lost = new TreeMap<>(agents.lost());
-    snapshots
-        .get()
-        .forEach((id, snapshot) -> {
-          if (snapshot.view().isSuperseded()) {
-            lost.put(id, new TreeSet<>(agents.heard(id).keySet()));
-          }
-        });
-    return lost;
   }
 
   /** Creates a cluster, if this manager leads. */
@@ -359,27 +317,6 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
                 Reason.NO_LEADER,
                 "no manager leads now, so nothing was ordered; try again in a second"))
         .toException();
-  }
-
-  private Snapshot snapshot(String cluster) {
-    Snapshot snapshot = Names.isName(cluster) ? snapshots.get().get(new ClusterId(cluster)) : null;
-    if (snapshot == null) {
-      throw UnknownClusterRefusal.named(cluster, snapshots.get().keySet()).toException();
-    }
-    return snapshot;
-  }
-
-  private static Optional<NodeProblem> nodeProblem(ClusterView view, NodeId id) {
-    return NodeStatusMapper.problem(view, id)
-        .map(words -> NodeProblem.newBuilder().setNode(id.name()).setProblem(words).build());
-  }
-
-  private static Optional<OperationRecord> operation(Snapshot snapshot, ExplainRequest request) {
-    List<OperationRecord> history = snapshot.view().state().history();
-    if (request.getOperation() == 0) {
-      return history.isEmpty() ? Optional.empty() : Optional.of(history.getLast());
-    }
-    return history.stream().filter(r -> r.id() == request.getOperation()).findFirst();
   }
 
   private static <T> void answer(StreamObserver<T> answer, Supplier<T> response) {

@@ -1,10 +1,14 @@
 package dev.primacy.manager;
 
-import com.google.protobuf.MessageOrBuilder;
-import com.google.protobuf.TextFormat;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import dev.primacy.api.MessageTree;
+import dev.primacy.api.v1.FailoverResponse;
 import dev.primacy.api.v1.HandoverServiceGrpc;
 import dev.primacy.api.v1.OperatorServiceGrpc;
+import dev.primacy.api.v1.OrderRecord;
 import dev.primacy.api.v1.RecoveryServiceGrpc;
+import dev.primacy.api.v1.SwitchoverResponse;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Grpc;
@@ -14,7 +18,10 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import java.net.InetSocketAddress;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +42,17 @@ final class OrderLog implements ServerInterceptor {
 
   private static final Logger LOG = LoggerFactory.getLogger(OrderLog.class);
 
+  private static final int LONGEST_TEXT = 300;
+
+  private final Consumer<OrderRecord> history;
+
+  /**
+   * @param history receives each order with its answer, except dry runs
+   */
+  OrderLog(Consumer<OrderRecord> history) {
+    this.history = history;
+  }
+
   /** Returns the address of the host that calls. */
   static String host(ServerCall<?, ?> call) {
     return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
@@ -53,30 +71,76 @@ final class OrderLog implements ServerInterceptor {
     }
     String caller =
         CallerCheck.caller().map(Object::toString).orElse("somebody") + " at " + host(call);
-    ServerCall<Q, A> logged =
-        new SimpleForwardingServerCall<>(call) {
-          @Override
-          public void close(Status status, Metadata trailers) {
-            LOG.info(
-                "{} called {}: {}",
-                caller,
-                method,
-                status.isOk() ? "answered" : status.getDescription());
-            super.close(status, trailers);
-          }
-        };
+    LoggedCall<Q, A> logged = new LoggedCall<>(call, caller);
     return new SimpleForwardingServerCallListener<>(next.startCall(logged, headers)) {
       @Override
       public void onMessage(Q message) {
-        LOG.info("{} calls {} {{}}", caller, method, text(message));
+        logged.received((Message) message);
         super.onMessage(message);
       }
     };
   }
 
-  private static String text(Object message) {
-    return message instanceof MessageOrBuilder order
-        ? TextFormat.printer().emittingSingleLine(true).printToString(order).strip()
-        : "";
+  /** One order. Its handler answers on the thread that delivers the request. */
+  private final class LoggedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+
+    private final OrderRecord.Builder order = OrderRecord.newBuilder();
+    private boolean isForHistory;
+
+    LoggedCall(ServerCall<Q, A> call, String caller) {
+      super(call);
+      order.setBy(caller).setAtMillis(WallClock.forAudit().millis());
+    }
+
+    void received(Message request) {
+      Map<String, Object> fields = MessageTree.of(request);
+      isForHistory = !fields.getOrDefault("dry_run", false).equals(true);
+      order.setCluster(brief(fields.getOrDefault("cluster", "").toString()));
+      order.setOrder(brief(getMethodDescriptor().getBareMethodName() + arguments(request)));
+      LOG.info("cluster={} {} orders {}", order.getCluster(), order.getBy(), order.getOrder());
+    }
+
+    @Override
+    public void sendMessage(A answer) {
+      order.setAnswer(brief(outcome((Message) answer)));
+      super.sendMessage(answer);
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      if (!status.isOk()) {
+        order.setAnswer(brief("error: " + status.getDescription()));
+      }
+      LOG.info("{} ordered {}: {}", order.getBy(), order.getOrder(), order.getAnswer());
+      if (isForHistory) {
+        history.accept(order.build());
+      }
+      super.close(status, trailers);
+    }
+  }
+
+  private static String outcome(Message answer) {
+    return switch (answer) {
+      case SwitchoverResponse a -> begun(a.getOperation());
+      case FailoverResponse a -> begun(a.getOperation());
+      default -> "answered" + arguments(answer);
+    };
+  }
+
+  private static String begun(long operation) {
+    return operation == 0 ? "nothing was begun" : "begun as operation " + operation;
+  }
+
+  /** Returns the plain fields that are set, except those that the record has anyway. */
+  private static String arguments(Message message) {
+    return message.getAllFields().entrySet().stream()
+        .filter(field -> field.getKey().getType() != FieldDescriptor.Type.MESSAGE)
+        .filter(field -> !Set.of("cluster", "requested_by").contains(field.getKey().getName()))
+        .map(field -> " " + field.getKey().getName() + "=" + field.getValue())
+        .collect(Collectors.joining());
+  }
+
+  private static String brief(String text) {
+    return text.substring(0, Math.min(text.length(), LONGEST_TEXT));
   }
 }

@@ -16,6 +16,7 @@ import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.ManagerId;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
@@ -232,8 +233,10 @@ final class PeerManagers implements AutoCloseable {
     return channel(
         others
             .find(manager)
-            .orElseThrow(
-                () -> new IllegalStateException("no address of " + manager + " is known")));
+            .orElseThrow(() ->
+                Status.UNAVAILABLE
+                    .withDescription("no address of " + manager + " is known")
+                    .asRuntimeException()));
   }
 
   private synchronized ManagedChannel channel(Address address) {

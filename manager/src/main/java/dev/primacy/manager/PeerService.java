@@ -1,5 +1,6 @@
 package dev.primacy.manager;
 
+import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ForwardRequest;
 import dev.primacy.api.v1.ForwardResponse;
@@ -18,6 +19,7 @@ import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.tls.TlsFiles;
 import dev.primacy.wire.ApiEnums;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
@@ -29,6 +31,7 @@ import java.util.function.Supplier;
 final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase {
 
   private final ManagerId self;
+  private final Optional<TlsFiles> tls;
   private final List<String> configured;
   private final JoinedGroup membership;
   private final Supplier<LogStatus> status;
@@ -44,6 +47,7 @@ final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase {
       OperatorRequestHandler operators,
       RecoveryService recoveries) {
     this.self = settings.id();
+    this.tls = settings.tls();
     this.configured = settings.peers().stream().map(peer -> peer.id().name()).toList();
     this.membership = membership;
     this.status = status;
@@ -67,6 +71,7 @@ final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase {
     if (log.hasCommittedMembers()) {
       log.members().forEach(m -> response.addMembers(m.id() + "." + m.incarnation()));
     }
+    tls.map(ConnectionSecurity::status).ifPresent(response::setCertificate);
     response.addAllAddresses(OtherManagers.tell(log));
     log.leader().map(ManagerId::name).ifPresent(response::setLeader);
     answer.onNext(response.build());
@@ -118,6 +123,14 @@ final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase {
                 ForwardResponse.newBuilder()
                     .setRemoveManager(recoveries.removeHere(request.getRemoveManager()))
                     .build();
+            case REMOVE_NODE ->
+                ForwardResponse.newBuilder()
+                    .setRemoveNode(operators.removeHere(request.getRemoveNode()))
+                    .build();
+            case RECORD_ORDER -> {
+              operators.recordOrderHere(request.getRecordOrder());
+              yield ForwardResponse.getDefaultInstance();
+            }
             case ORDER_NOT_SET ->
                 throw Refusal.of(
                         Refusal.Reason.BAD_MESSAGE,

@@ -42,10 +42,7 @@ final class ReinitHandler {
         return ReinitNodeResponse.getDefaultInstance();
       }
     }
-    throw Refusal.of(
-            Refusal.Reason.STALE,
-            "the cluster kept changing, so nothing was ordered; repeat the command")
-        .toException();
+    throw OperatorOrderWriter.keptChanging();
   }
 
   private static String words(ReinitPreflight.Obstacle obstacle, NodeId node) {

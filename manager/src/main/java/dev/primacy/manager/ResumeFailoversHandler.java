@@ -1,6 +1,5 @@
 package dev.primacy.manager;
 
-import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ResumeFailoversRequest;
 import dev.primacy.api.v1.ResumeFailoversResponse;
 import dev.primacy.core.cluster.ClusterId;
@@ -34,9 +33,6 @@ final class ResumeFailoversHandler {
             .build();
       }
     }
-    throw Refusal.of(
-            Refusal.Reason.STALE,
-            "the cluster kept changing, so nothing was ordered; repeat the command")
-        .toException();
+    throw OperatorOrderWriter.keptChanging();
   }
 }

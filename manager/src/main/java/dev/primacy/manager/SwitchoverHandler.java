@@ -87,10 +87,7 @@ final class SwitchoverHandler {
         return answer(from, to, findings, index.getAsLong()).build();
       }
     }
-    throw Refusal.of(
-            Refusal.Reason.STALE,
-            "the cluster kept changing, so nothing was ordered; repeat the command")
-        .toException();
+    throw OperatorOrderWriter.keptChanging();
   }
 
   /**

@@ -54,6 +54,7 @@ final class CommitInvariants {
             ReplicatedCommand.ActivateRule _,
             ReplicatedCommand.GrantSyncStandby _,
             ReplicatedCommand.OrderRebuild _,
+            ReplicatedCommand.RemoveNode _,
             ReplicatedCommand.ResumeFailovers _ -> {}
       }
     }

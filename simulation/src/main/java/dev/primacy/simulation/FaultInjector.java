@@ -5,12 +5,15 @@ import dev.primacy.core.cluster.Entry.Change.InCluster;
 import dev.primacy.core.cluster.EpochCause;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Operation;
+import dev.primacy.core.cluster.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.cluster.SyncStandbyGrant;
 import dev.primacy.core.cluster.Verdict;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.Order;
 import dev.primacy.simulation.engine.Dice;
 import dev.primacy.simulation.postgres.SimulatedHost;
+import dev.primacy.simulation.postgres.SimulatedManualOperations;
 import dev.primacy.simulation.postgres.SimulatedReplayBlockReason;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -28,6 +31,7 @@ final class FaultInjector {
   private final SortedMap<Long, Runnable> cures = new TreeMap<>();
   private final SortedMap<NodeId, AgentMemory> savedMemories = new TreeMap<>();
   private final Set<NodeId> restored = new HashSet<>();
+  private final Set<String> usurped = new HashSet<>();
   private long numbers;
   private int destroyed;
   private int lostHosts;
@@ -46,6 +50,10 @@ final class FaultInjector {
 
   boolean hasDestroyed() {
     return destroyed > 0;
+  }
+
+  boolean wasUsurped(SyncStandbyGrant grant) {
+    return usurped.contains(grant.applicationName());
   }
 
   void inject(SimulatedFault fault, SimulatedAgent agent) {
@@ -81,6 +89,11 @@ final class FaultInjector {
       case BREAK_STATE_DISK ->
           during(() -> agent.stateDisk().fail(true), () -> agent.stateDisk().fail(false));
       case POWER_OFF -> powerOff(agent);
+      case LATE_VOLUME -> mountLate(agent);
+      case POWER_CUT -> world.present().forEach(node -> mountLate(world.agent(node)));
+      case CHANGE_SETTING -> host.byHand().changeSetting();
+      case STREAM_AS_STANDBY -> streamAsStandby();
+      case REMOVE_NODE -> operator.remove();
       case LOSE_HOST -> lose(agent);
       case FREEZE_HOST -> during(() -> agent.freezeHost(true), () -> agent.freezeHost(false));
       case LOSE_STATE_FILE -> destroy(agent, () -> agent.stateFile(AgentMemory.NEWBORN));
@@ -136,6 +149,30 @@ final class FaultInjector {
                 cure.run();
               }
             });
+  }
+
+  private void mountLate(SimulatedAgent agent) {
+    long patience = Scenario.DATA_PATIENCE.toNanos() / 1000;
+    during(
+        () -> power(agent, false),
+        () -> {
+          agent.host().byHand().mountAfter(dice.between(1, patience / 2));
+          power(agent, true);
+        });
+  }
+
+  private void streamAsStandby() {
+    ClusterState state = world.raft().state();
+    if (state.operation() instanceof Operation.Steady) {
+      Reign reign = state.reigns().getLast();
+      List<SyncStandbyGrant> grants = reign.newestRule().rule().syncStandbys();
+      if (!grants.isEmpty()) {
+        String name = dice.oneOf(grants).applicationName();
+        usurped.add(name);
+        SimulatedManualOperations person = world.host(reign.primary()).byHand();
+        during(() -> person.streamAs(name), () -> person.endStream(name));
+      }
+    }
   }
 
   private void powerOff(SimulatedAgent agent) {

@@ -2,6 +2,7 @@ package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.cluster.SyncStandbyGrant;
 import dev.primacy.simulation.engine.Dice;
 import java.util.List;
 
@@ -35,6 +36,11 @@ final class FaultScheduler {
    */
   boolean hasDestroyed() {
     return injector.hasDestroyed();
+  }
+
+  /** Whether another program has streamed under the name of this grant. */
+  boolean wasUsurped(SyncStandbyGrant grant) {
+    return injector.wasUsurped(grant);
   }
 
   /** Called after each change of the log. Sometimes injects a fault right after it. */

@@ -50,6 +50,7 @@ final class RunStatistics {
           ReplicatedCommand.MeasureLoss _,
           ReplicatedCommand.ChangeRule _,
           ReplicatedCommand.GrantSyncStandby _,
+          ReplicatedCommand.RemoveNode _,
           ReplicatedCommand.ResumeFailovers _ -> {}
     }
   }

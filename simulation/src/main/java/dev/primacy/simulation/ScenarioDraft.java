@@ -8,10 +8,8 @@ import dev.primacy.simulation.engine.Dice;
 import dev.primacy.simulation.postgres.SimulatedDurations;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Builds the {@link Scenario} of a simulated run. Every value is drawn from the seed, unless a test
@@ -20,20 +18,6 @@ import java.util.Set;
 final class ScenarioDraft {
 
   private static final long MILLI = 1000;
-
-  /**
-   * Faults that are not part of the common random selection.
-   *
-   * <p>The first three are drawn with separate random generators, so that older seeds keep their
-   * scenarios. The last is beyond the protocol: managers recognize a restored host only by what
-   * they remember of it.
-   */
-  private static final Set<SimulatedFault> DRAWN_APART =
-      Set.of(
-          SimulatedFault.FORCED_FAILOVER,
-          SimulatedFault.SHUT_PORT,
-          SimulatedFault.LOSE_MANAGERS,
-          SimulatedFault.RESTORE_AFTER_OUTAGE);
 
   private final long seed;
   private long walKept;
@@ -102,7 +86,7 @@ final class ScenarioDraft {
     calamity = dice.between(50, 600) * MILLI;
     ambush = dice.chance(0.5) ? 0 : 0.2;
     longestFault = dice.between(200, 3000) * MILLI;
-    faults = someFaults();
+    faults = FaultSelection.draw(dice, seed, managers);
     destructions = dice.oneOf(List.of(1, 1, 2, 2, 3, 6));
     lostHosts = dice.oneOf(List.of(1, 1, 1, 2));
     setUp = dice.chance(0.1) ? 0 : 10_000 * MILLI;
@@ -167,43 +151,6 @@ final class ScenarioDraft {
   /** The margin covers the drift between clocks, and the agent's last actions. */
   private static Policy.Lease leaseOf(long millis) {
     return new Policy.Lease(Duration.ofMillis(millis), Duration.ofMillis(millis / 10 + 5));
-  }
-
-  /** Draws a random subset, because fewer bugs are found when all faults occur together. */
-  private List<SimulatedFault> someFaults() {
-    List<SimulatedFault> some = new ArrayList<>();
-    double share = dice.oneOf(List.of(0.15, 0.3, 0.6));
-    for (SimulatedFault f : SimulatedFault.values()) {
-      if (!DRAWN_APART.contains(f) && dice.chance(share)) {
-        some.add(f);
-      }
-    }
-    if (new Dice(seed ^ 0x5DEECE66DL).chance(share)) {
-      some.add(SimulatedFault.FORCED_FAILOVER);
-    }
-    if (new Dice(seed ^ 0x2127599BF4325C37L).chance(share)) {
-      some.add(SimulatedFault.SHUT_PORT);
-    }
-    // If a host is lost and also the data of another one, the rest can mostly prove nothing any
-    // more.
-    if (some.contains(SimulatedFault.LOSE_HOST) && dice.chance(0.8)) {
-      some.removeAll(
-          List.of(
-              SimulatedFault.LOSE_STATE_FILE,
-              SimulatedFault.WIPE_DATA,
-              SimulatedFault.REPLACE_HOST,
-              SimulatedFault.RESTORE_HOST,
-              SimulatedFault.RESTORE_DATA));
-    }
-    if (new Dice(seed ^ 0x9E3779B97L).chance(share)) {
-      some.add(SimulatedFault.LOSE_MANAGERS);
-    }
-    // Managers recognize a restored host by what they have saved, so here they must not lose it.
-    if (some.contains(SimulatedFault.RESTORE_HOST) || some.contains(SimulatedFault.RESTORE_DATA)) {
-      some.remove(SimulatedFault.LOSE_MANAGERS);
-      some.remove(SimulatedFault.STRAY_ORDER);
-    }
-    return some;
   }
 
   ScenarioDraft rules(ProtocolSafetyRuleSwitches some) {

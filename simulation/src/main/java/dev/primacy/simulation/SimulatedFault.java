@@ -62,5 +62,15 @@ enum SimulatedFault {
   /** An old order arrives once more. */
   STRAY_ORDER,
   /** A person promotes a standby, without its agent. */
-  PROMOTE_BY_HAND
+  PROMOTE_BY_HAND,
+  /** The host restarts, and its data volume is mounted after its agent has started. */
+  LATE_VOLUME,
+  /** All hosts restart at once, and each data volume is mounted late. */
+  POWER_CUT,
+  /** A person changes a setting that Primacy owns, with {@code ALTER SYSTEM}. */
+  CHANGE_SETTING,
+  /** Another program streams under a standby's name, and acknowledges all WAL. */
+  STREAM_AS_STANDBY,
+  /** Not a fault: an operator lets the managers forget a node, which may come back. */
+  REMOVE_NODE
 }

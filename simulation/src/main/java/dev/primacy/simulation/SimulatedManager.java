@@ -243,6 +243,9 @@ final class SimulatedManager {
   // --- the controller ---
 
   private void take(ControllerInput input) {
+    if (input instanceof ControllerInput.Reported(var report)) {
+      world.received(this, report);
+    }
     for (ControllerOutput output : controller.on(input, now())) {
       carryOut(output);
     }

@@ -42,6 +42,11 @@ final class SimulatedOperator {
     }
   }
 
+  /** Tries to remove any node. The log refuses that if the node is needed. */
+  void remove() {
+    inject(new ReplicatedCommand.RemoveNode(dice.oneOf(List.copyOf(world.agents().keySet()))));
+  }
+
   /** Checks now and then whether the failover budget is used up, and allows further failovers. */
   void allowFailovers() {
     world

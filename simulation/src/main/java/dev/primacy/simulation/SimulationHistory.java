@@ -100,6 +100,7 @@ final class SimulationHistory {
           ReplicatedCommand.ChangeRule _,
           ReplicatedCommand.GrantSyncStandby _,
           ReplicatedCommand.OrderRebuild _,
+          ReplicatedCommand.RemoveNode _,
           ReplicatedCommand.ResumeFailovers _ -> {}
     }
   }

@@ -23,12 +23,22 @@ final class UnavoidableOutageCheck {
   }
 
   boolean holds() {
+    if (isIntact()) {
+      return false;
+    }
     if (world.raft().isLost()) {
       // So much is lost that an operator has to decide which data counts.
-      return world.weather().hasDestroyed() || world.present().size() < world.agents().size();
+      return true;
     }
     ClusterState state = world.raft().state();
     return areTooFew(state) || isBeyondProof(state);
+  }
+
+  /** Whether nothing is lost, and no operator has given a node up. Such a cluster never waits. */
+  private boolean isIntact() {
+    return !world.weather().hasDestroyed()
+        && world.agents().keySet().stream()
+            .allMatch(n -> world.agent(n).isPowered() && !isGivenUp(n));
   }
 
   /**
@@ -59,7 +69,10 @@ final class UnavoidableOutageCheck {
 
   private boolean isBeyondProof(LoggedDurabilityRule logged) {
     long left =
-        logged.rule().syncStandbys().stream().filter(a -> vouches(a.node(), a.number())).count();
+        logged.rule().syncStandbys().stream()
+            .filter(a -> vouches(a.node(), a.number()))
+            .filter(a -> !world.weather().wasUsurped(a))
+            .count();
     return logged.rule().isAsync() || left < logged.rule().candidatesNeeded();
   }
 

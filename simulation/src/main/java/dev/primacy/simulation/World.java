@@ -47,6 +47,7 @@ final class World implements GlobalObserver {
   private SimulatedRaftLog raft;
   private final SimulatedClients clients;
   private final FaultScheduler weather;
+  private final CommitsOfStrangers strangers = new CommitsOfStrangers(this);
   private final RunStatistics tally = new RunStatistics();
 
   World(Scenario scenario, int traced) {
@@ -160,6 +161,15 @@ final class World implements GlobalObserver {
       trace.say(() -> "%s acknowledges %d at %s".formatted(host, number, record.position()));
       invariants.forEach(i -> i.acknowledged(this, host, record, number, promised));
     }
+  }
+
+  @Override
+  public void acknowledgedByStranger(SimulatedHost host, SimulatedWalRecord record) {
+    strangers.add(host, record);
+  }
+
+  void received(SimulatedManager manager, AgentReport report) {
+    strangers.seenBy(manager, report);
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.primacy.simulation;
 import static dev.primacy.simulation.ScenarioDraft.tight;
 import static dev.primacy.simulation.SimulatedFault.BLOCK_REPLAY;
 import static dev.primacy.simulation.SimulatedFault.CHANGE_LEADER;
+import static dev.primacy.simulation.SimulatedFault.CHANGE_SETTING;
 import static dev.primacy.simulation.SimulatedFault.CRASH_AGENT;
 import static dev.primacy.simulation.SimulatedFault.CRASH_MANAGER;
 import static dev.primacy.simulation.SimulatedFault.CUT_FROM_MANAGERS;
@@ -17,6 +18,7 @@ import static dev.primacy.simulation.SimulatedFault.KILL_SERVER;
 import static dev.primacy.simulation.SimulatedFault.LOSE_MANAGERS;
 import static dev.primacy.simulation.SimulatedFault.LOSE_STATE_FILE;
 import static dev.primacy.simulation.SimulatedFault.OVERLOAD_SERVER;
+import static dev.primacy.simulation.SimulatedFault.POWER_CUT;
 import static dev.primacy.simulation.SimulatedFault.POWER_OFF;
 import static dev.primacy.simulation.SimulatedFault.PROMOTE_BY_HAND;
 import static dev.primacy.simulation.SimulatedFault.REPLACE_HOST;
@@ -24,6 +26,7 @@ import static dev.primacy.simulation.SimulatedFault.RESTORE_AFTER_OUTAGE;
 import static dev.primacy.simulation.SimulatedFault.RESTORE_DATA;
 import static dev.primacy.simulation.SimulatedFault.RESTORE_HOST;
 import static dev.primacy.simulation.SimulatedFault.STRAY_ORDER;
+import static dev.primacy.simulation.SimulatedFault.STREAM_AS_STANDBY;
 import static dev.primacy.simulation.SimulatedFault.WIPE_DATA;
 
 import java.util.Collections;
@@ -158,6 +161,9 @@ final class CanaryWorlds {
         s ->
             tight(s, WIPE_DATA, FALSE_SUSPICION, FALSE_SUSPICION, CUT_NODE, FREEZE_AGENT)
                 .livenessMillis(16_000));
+    worlds.put(
+        "manager.acknowledgedIsHeld",
+        s -> tight(s, STREAM_AS_STANDBY, FREEZE_SERVER, CUT_ONE_WAY, POWER_OFF));
     worlds.put("manager.freezeFirst", CanaryWorlds::everything);
     worlds.put(
         "manager.reinstateOnTopTimeline",
@@ -191,6 +197,7 @@ final class CanaryWorlds {
   }
 
   private static void nodes(SortedMap<String, LongFunction<ScenarioDraft>> worlds) {
+    worlds.put("node.awaitsData", s -> tight(s, POWER_CUT).livenessMillis(10_000));
     worlds.put("node.refuseOlderOrders", s -> tight(s, STRAY_ORDER, FALSE_SUSPICION, KILL_SERVER));
     worlds.put(
         "node.newbornObeysNothingOld",
@@ -270,6 +277,7 @@ final class CanaryWorlds {
         s ->
             tight(s, CRASH_AGENT, CRASH_AGENT, KILL_SERVER, FALSE_SUSPICION)
                 .livenessMillis(10_000));
+    worlds.put("host.commandLine", s -> tight(s, CHANGE_SETTING, CUT_NODE, POWER_OFF));
     worlds.put("host.seeAttached", s -> tight(s, KILL_POSTMASTER).required(0));
     worlds.put(
         "host.sentinel",

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
  */
 final class ScriptedCanaryTest {
 
-  static final List<String> RULES = List.of("node.rebuiltForgets", "manager.acknowledgedIsHeld");
+  static final List<String> RULES = List.of("node.rebuiltForgets");
 
   private static Stage three(ProtocolSafetyRuleSwitches rules) {
     return new Stage(rules, 3, 2);

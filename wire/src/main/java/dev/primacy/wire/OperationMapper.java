@@ -2,6 +2,7 @@ package dev.primacy.wire;
 
 import dev.primacy.api.v1.CompletenessKind;
 import dev.primacy.api.v1.FencingEvidenceKind;
+import dev.primacy.api.v1.OrderRecord;
 import dev.primacy.core.cluster.Completeness;
 import dev.primacy.core.cluster.EpochCause;
 import dev.primacy.core.cluster.FencingEvidence;
@@ -14,6 +15,7 @@ import dev.primacy.core.cluster.PhaseTime;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.PrimaryChoice;
 import dev.primacy.core.cluster.Ranked;
+import dev.primacy.core.cluster.RecordedOrder;
 import dev.primacy.core.cluster.Switchover;
 
 /**
@@ -208,5 +210,24 @@ public final class OperationMapper {
         .setPosition(ApiValueMapper.position(ranked.position()))
         .setStanding(ApiEnums.STANDING.write(ranked.standing()))
         .build();
+  }
+
+  public static OrderRecord order(RecordedOrder order) {
+    return OrderRecord.newBuilder()
+        .setAtMillis(order.atMillis())
+        .setCluster(order.cluster())
+        .setBy(order.by())
+        .setOrder(order.order())
+        .setAnswer(order.answer())
+        .build();
+  }
+
+  public static RecordedOrder order(OrderRecord order) {
+    return new RecordedOrder(
+        order.getAtMillis(),
+        order.getCluster(),
+        order.getBy(),
+        order.getOrder(),
+        order.getAnswer());
   }
 }

@@ -22,6 +22,8 @@ public final class CheckText {
   public static CheckText of(StatusResponse status) {
     CheckText text = new CheckText();
     text.checkManagers(status);
+    CertificatesText.summary(status).ifPresent(text.passed::add);
+    text.problems.addAll(CertificatesText.problems(status));
     status.getClustersList().forEach(text::check);
     return text;
   }

@@ -3,15 +3,17 @@ package dev.primacy.cli.output;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.Loss;
 import dev.primacy.api.v1.OperationRecord;
+import dev.primacy.api.v1.OrderRecord;
 import dev.primacy.cli.output.Columns.Cell;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The output of the {@code history} command: one line for each recorded change of primary, oldest
- * first.
+ * The output of the {@code history} command: one line for each recorded change of primary, then one
+ * for each order, oldest first.
  */
 public final class HistoryText {
 
@@ -20,6 +22,24 @@ public final class HistoryText {
   private HistoryText() {}
 
   public static List<String> of(HistoryResponse history, TerminalCapabilities style, ZoneId zone) {
+    List<String> lines = new ArrayList<>(operations(history, style, zone));
+    if (history.getOrdersCount() > 0) {
+      Columns columns = new Columns(style, "").head("ORDERED", "BY", "ORDER", "ANSWER");
+      for (OrderRecord order : history.getOrdersList()) {
+        columns.row(
+            Cell.of(TIME.format(Instant.ofEpochMilli(order.getAtMillis()).atZone(zone))),
+            Cell.of(order.getBy()),
+            Cell.of(order.getOrder()),
+            Cell.of(order.getAnswer()));
+      }
+      lines.add("");
+      lines.addAll(columns.lines());
+    }
+    return List.copyOf(lines);
+  }
+
+  private static List<String> operations(
+      HistoryResponse history, TerminalCapabilities style, ZoneId zone) {
     if (history.getOperationsCount() == 0) {
       return List.of(history.getCluster() + ": no change of primary yet");
     }

@@ -50,6 +50,8 @@ public final class StatusText {
     status.getClustersList().forEach(cluster -> text.addCluster(cluster, managed));
     text.lines.addAll(ManagersText.table(status, style));
     text.lines.addAll(ManagersText.troubles(status, style));
+    CertificatesText.summary(status).ifPresent(text.lines::add);
+    CertificatesText.problems(status).forEach(line -> text.lines.add(style.paint(Tone.BAD, line)));
     if (status.getInsecureNetwork()) {
       text.lines.add("");
       text.lines.add(

@@ -40,7 +40,11 @@ public final class ClusterStateMachine
   @Override
   public int levelOf(Entry entry) {
     return switch (entry.change()) {
-      case Change.CreateCluster _, Change.InCluster _, Change.RecoverCluster _ -> LEVEL;
+      case Change.CreateCluster _,
+          Change.InCluster _,
+          Change.RecoverCluster _,
+          Change.RecordOrder _ ->
+          LEVEL;
       // A build that does not know this level must stop here, because entries of that level may
       // follow.
       case Change.RaiseFeatureLevel(int level) -> level;

@@ -35,6 +35,7 @@ final class EntryCodec {
                   .setRecord(StateCodec.write(record))
                   .setGeneration(StateCodec.write(generation))
                   .addAllGone(gone.stream().map(NodeId::name).toList()));
+      case Change.RecordOrder(var order) -> builder.setRecordOrder(OperatorOrderCodec.write(order));
       case Change.RaiseFeatureLevel(var level) ->
           builder.setRaiseFeatureLevel(CommandProto.RaiseFeatureLevel.newBuilder().setLevel(level));
     }
@@ -60,6 +61,8 @@ final class EntryCodec {
                   entry.getRecoverCluster().getGoneList().stream().map(NodeId::new).toList());
           case RAISE_FEATURE_LEVEL ->
               new Change.RaiseFeatureLevel(entry.getRaiseFeatureLevel().getLevel());
+          case RECORD_ORDER ->
+              new Change.RecordOrder(OperatorOrderCodec.read(entry.getRecordOrder()));
           case CHANGE_NOT_SET -> throw UnknownValues.kind("an entry");
         };
     return new Entry(change, entry.getAtMillis());
@@ -129,6 +132,8 @@ final class EntryCodec {
               CommandProto.OrderRebuild.newBuilder()
                   .setNode(node.name())
                   .setReason(LogEnums.REBUILD_REASON.write(reason)));
+      case ReplicatedCommand.RemoveNode(var node) ->
+          builder.setRemoveNode(CommandProto.RemoveNode.newBuilder().setNode(node.name()));
       case ReplicatedCommand.ResumeFailovers _ ->
           builder.setResumeFailovers(CommandProto.ResumeFailovers.getDefaultInstance());
     }
@@ -212,6 +217,8 @@ final class EntryCodec {
               new NodeId(command.getOrderRebuild().getNode()),
               LogEnums.REBUILD_REASON.read(command.getOrderRebuild().getReason()));
       case RESUME_FAILOVERS -> new ReplicatedCommand.ResumeFailovers();
+      case REMOVE_NODE ->
+          new ReplicatedCommand.RemoveNode(new NodeId(command.getRemoveNode().getNode()));
       case KIND_NOT_SET -> throw UnknownValues.kind("a command");
     };
   }

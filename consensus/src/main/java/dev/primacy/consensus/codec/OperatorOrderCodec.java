@@ -6,8 +6,10 @@ import dev.primacy.core.cluster.ForcedFailover.Accepted;
 import dev.primacy.core.cluster.Loss;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.cluster.RecordedOrder;
 import dev.primacy.core.cluster.Switchover;
 import dev.primacy.log.v1.DomainProto;
+import dev.primacy.log.v1.StateProto;
 import java.util.Optional;
 
 /**
@@ -86,5 +88,24 @@ final class OperatorOrderCodec {
         loss.getSyncStandbyGrant(),
         new Lsn(loss.getKept()),
         loss.hasBytes() ? Optional.of(loss.getBytes()) : Optional.empty());
+  }
+
+  static StateProto.RecordedOrder write(RecordedOrder order) {
+    return StateProto.RecordedOrder.newBuilder()
+        .setAtMillis(order.atMillis())
+        .setCluster(order.cluster())
+        .setBy(order.by())
+        .setOrder(order.order())
+        .setAnswer(order.answer())
+        .build();
+  }
+
+  static RecordedOrder read(StateProto.RecordedOrder order) {
+    return new RecordedOrder(
+        order.getAtMillis(),
+        order.getCluster(),
+        order.getBy(),
+        order.getOrder(),
+        order.getAnswer());
   }
 }

@@ -29,6 +29,7 @@ final class StateCodec {
     StateProto.AllClusters.Builder builder =
         StateProto.AllClusters.newBuilder().setFeatureLevel(states.featureLevel());
     states.byId().values().forEach(state -> builder.addClusters(write(state)));
+    states.orders().forEach(order -> builder.addOrders(OperatorOrderCodec.write(order)));
     return builder.build();
   }
 
@@ -38,7 +39,10 @@ final class StateCodec {
       ClusterState state = read(written);
       byId.put(state.id(), state);
     }
-    return new AllClusters(byId, states.getFeatureLevel());
+    return new AllClusters(
+        byId,
+        states.getFeatureLevel(),
+        states.getOrdersList().stream().map(OperatorOrderCodec::read).toList());
   }
 
   static StateProto.ClusterState write(ClusterState state) {

@@ -17,6 +17,7 @@ import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.FencingEvidence;
 import dev.primacy.core.cluster.LoggedDurabilityRule;
 import dev.primacy.core.cluster.Operation;
+import dev.primacy.core.cluster.RecordedOrder;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.log.v1.CommandProto;
 import dev.primacy.log.v1.DomainProto;
@@ -170,6 +171,7 @@ final class ClusterStateMachineTest {
   private static AllClusters only(ClusterState state) {
     TreeMap<ClusterId, ClusterState> byId = new TreeMap<>();
     byId.put(state.id(), state);
-    return new AllClusters(byId, 1);
+    return new AllClusters(
+        byId, 1, List.of(new RecordedOrder(7, "orders", "alice", "an order", "refused")));
   }
 }

@@ -4,7 +4,9 @@ import dev.primacy.core.cluster.Entry.Change.CreateCluster;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
 import dev.primacy.core.cluster.Entry.Change.RaiseFeatureLevel;
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -13,12 +15,18 @@ import java.util.TreeMap;
  * The whole replicated state: all clusters of one manager group, in order of name.
  *
  * @param featureLevel the level of commands that every manager understands
+ * @param orders the latest orders of operators, newest last
  */
-public record AllClusters(SortedMap<ClusterId, ClusterState> byId, int featureLevel) {
+public record AllClusters(
+    SortedMap<ClusterId, ClusterState> byId, int featureLevel, List<RecordedOrder> orders) {
 
-  public static final AllClusters NONE = new AllClusters(Collections.emptySortedMap(), 1);
+  static final int ORDERS_KEPT = 1000;
+
+  public static final AllClusters NONE =
+      new AllClusters(Collections.emptySortedMap(), 1, List.of());
 
   public AllClusters {
+    orders = List.copyOf(orders);
     byId = Collections.unmodifiableSortedMap(new TreeMap<>(byId));
   }
 
@@ -72,7 +80,10 @@ public record AllClusters(SortedMap<ClusterId, ClusterState> byId, int featureLe
             : done(with(change.record().recovered(change, index, entry.atMillis())));
       }
       case RaiseFeatureLevel(int level) ->
-          done(new AllClusters(byId, Math.max(level, featureLevel)));
+          done(new AllClusters(byId, Math.max(level, featureLevel), orders));
+      // A manager repeats the entry if its result is unknown.
+      case Entry.Change.RecordOrder(RecordedOrder order) ->
+          done(orders.contains(order) ? this : with(order));
     };
   }
 
@@ -83,6 +94,15 @@ public record AllClusters(SortedMap<ClusterId, ClusterState> byId, int featureLe
   private AllClusters with(ClusterState state) {
     TreeMap<ClusterId, ClusterState> next = new TreeMap<>(byId);
     next.put(state.id(), state);
-    return new AllClusters(next, featureLevel);
+    return new AllClusters(next, featureLevel, orders);
+  }
+
+  private AllClusters with(RecordedOrder order) {
+    List<RecordedOrder> next = new ArrayList<>(orders);
+    next.add(order);
+    if (next.size() > ORDERS_KEPT) {
+      next.removeFirst();
+    }
+    return new AllClusters(byId, featureLevel, next);
   }
 }

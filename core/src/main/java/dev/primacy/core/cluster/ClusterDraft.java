@@ -271,6 +271,10 @@ final class ClusterDraft {
     nodes = nodes.changed(c.node(), node -> node.withRebuild(order));
   }
 
+  void remove(NodeId node) {
+    nodes = nodes.without(node);
+  }
+
   void resumeFailovers() {
     failovers = 0;
   }

@@ -25,6 +25,7 @@ import dev.primacy.core.cluster.ReplicatedCommand.MeasureLoss;
 import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
 import dev.primacy.core.cluster.ReplicatedCommand.PrepareSwitchover;
 import dev.primacy.core.cluster.ReplicatedCommand.Register;
+import dev.primacy.core.cluster.ReplicatedCommand.RemoveNode;
 import dev.primacy.core.cluster.ReplicatedCommand.ResumeFailovers;
 import dev.primacy.core.cluster.ReplicatedCommand.StopPrimary;
 import dev.primacy.core.cluster.ReplicatedCommand.UpdateSettings;
@@ -202,6 +203,7 @@ public record ClusterState(
       case OrderRebuild c when c.reason() == RebuildReason.ORDERED && isSpare(c.node()) ->
           draft.rebuild(c);
       case ResumeFailovers _ when failovers > 0 -> draft.resumeFailovers();
+      case RemoveNode(NodeId node) when isRemovable(node) -> draft.remove(node);
       case UpdateSettings _,
           Bootstrap _,
           Bootstrapped _,
@@ -218,6 +220,7 @@ public record ClusterState(
           GrantSyncStandby _,
           MeasureLoss _,
           OrderRebuild _,
+          RemoveNode _,
           ResumeFailovers _ -> {
         return this;
       }
@@ -303,6 +306,13 @@ public record ClusterState(
         .filter(reign ->
             reign.rules().stream().anyMatch(r -> r.rule().names(node) && enrolled <= r.number()))
         .isPresent();
+  }
+
+  /** Whether the node is a standby that no operation needs, and for which no commit may wait. */
+  public boolean isRemovable(NodeId node) {
+    return operation instanceof Steady
+        && isStandby(node)
+        && reigns.getLast().rules().stream().noneMatch(r -> r.rule().names(node));
   }
 
   private boolean mayAcknowledge(DurabilityRule rule) {

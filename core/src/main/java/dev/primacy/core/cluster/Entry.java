@@ -36,6 +36,9 @@ public record Entry(Change change, long atMillis) {
       }
     }
 
+    /** Records an order of an operator, after it was accepted or refused. */
+    record RecordOrder(RecordedOrder order) implements Change {}
+
     /** Records that every manager understands the commands up to this level. */
     record RaiseFeatureLevel(int level) implements Change {}
   }

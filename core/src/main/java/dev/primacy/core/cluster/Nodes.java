@@ -45,6 +45,12 @@ public record Nodes(SortedMap<NodeId, Node> byId) implements Iterable<Map.Entry<
     return new Nodes(next);
   }
 
+  Nodes without(NodeId id) {
+    TreeMap<NodeId, Node> next = new TreeMap<>(byId);
+    next.remove(id);
+    return new Nodes(next);
+  }
+
   Nodes changed(NodeId id, UnaryOperator<Node> change) {
     return find(id).map(node -> with(id, change.apply(node))).orElse(this);
   }

@@ -101,4 +101,7 @@ public sealed interface ReplicatedCommand {
    * served undisturbed for long enough.
    */
   record ResumeFailovers() implements ReplicatedCommand {}
+
+  /** Forgets a node that nothing depends on. If its agent reports again, it is a new node. */
+  record RemoveNode(NodeId node) implements ReplicatedCommand {}
 }

@@ -25,6 +25,7 @@ package dev.primacy.core.node;
  *     it
  * @param lookAfterPromise the agent reads the server's state again after each change of its memory
  *     and each effect, before it decides or reports anything else
+ * @param awaitsData the agent waits for a missing data directory, before it treats it as lost
  */
 public record AgentSafetyRuleSwitches(
     boolean refuseOlderOrders,
@@ -38,9 +39,10 @@ public record AgentSafetyRuleSwitches(
     boolean leaseEnds,
     boolean aloneUnderLease,
     boolean promiseDurable,
-    boolean lookAfterPromise) {
+    boolean lookAfterPromise,
+    boolean awaitsData) {
 
   public static final AgentSafetyRuleSwitches ALL =
       new AgentSafetyRuleSwitches(
-          true, true, true, true, true, true, true, true, true, true, true, true);
+          true, true, true, true, true, true, true, true, true, true, true, true, true);
 }

@@ -174,7 +174,8 @@ public final class NodeController {
   }
 
   private boolean isAwaitingData(MonoTime now) {
-    return missedSince.filter(since -> now.since(since).compareTo(dataPatience) < 0).isPresent();
+    return rules.awaitsData()
+        && missedSince.filter(since -> now.since(since).compareTo(dataPatience) < 0).isPresent();
   }
 
   /**

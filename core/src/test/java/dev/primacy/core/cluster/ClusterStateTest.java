@@ -202,4 +202,16 @@ final class ClusterStateTest {
   private static ClusterBuilder chosen(int required, String followers) {
     return trio().begin().choosePromotion("b", "1:100", followers, required);
   }
+
+  @Test
+  void keepsEachOfTheLatestOrdersOnce() {
+    AllClusters all = AllClusters.NONE;
+    for (int i = 0; i <= AllClusters.ORDERS_KEPT; i++) {
+      Entry order =
+          entry(new Entry.Change.RecordOrder(new RecordedOrder(i, "", "alice", "o", "a")));
+      all = all.apply(order, 1).states().apply(order, 2).states();
+    }
+    assertThat(all.orders()).hasSize(AllClusters.ORDERS_KEPT).doesNotHaveDuplicates();
+    assertThat(all.orders().getFirst().atMillis()).isEqualTo(1);
+  }
 }

@@ -30,6 +30,7 @@ final class Commands {
     commands.add(new ReplicatedCommand.Bootstrapped(42));
     state.history().forEach(r -> commands.add(new ReplicatedCommand.MeasureLoss(r.id(), A, 7)));
     commands.add(new ReplicatedCommand.ResumeFailovers());
+    commands.add(new ReplicatedCommand.RemoveNode(B));
     for (long number : List.of(state.epoch().number(), state.epoch().number() + 1)) {
       for (NodeId to : List.of(A, B, STRANGER)) {
         commands.add(forced(new Epoch(number), A, to));

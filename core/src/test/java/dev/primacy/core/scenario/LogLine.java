@@ -52,6 +52,7 @@ final class LogLine {
       case ReplicatedCommand.OrderRebuild(var node, var reason) ->
           "OrderRebuild " + node + ", " + reason;
       case ReplicatedCommand.ResumeFailovers _ -> "ResumeFailovers";
+      case ReplicatedCommand.RemoveNode(var node) -> "RemoveNode " + node;
     };
   }
 

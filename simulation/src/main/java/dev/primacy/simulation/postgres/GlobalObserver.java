@@ -10,6 +10,9 @@ public interface GlobalObserver {
    */
   void acknowledged(SimulatedHost host, SimulatedWalRecord record, boolean asked);
 
+  /** A server acknowledged a commit only because another program used a standby's name. */
+  default void acknowledgedByStranger(SimulatedHost host, SimulatedWalRecord record) {}
+
   /**
    * A primary accepted a standby's report that it flushed up to {@code claimed}. The standby really
    * holds {@code held}.

@@ -42,6 +42,12 @@ final class SimulatedDataDirectory {
   boolean standbySignal;
   boolean wasPrimary;
 
+  /** The value in the configuration file. */
+  boolean synchronousCommit = true;
+
+  /** When its volume is mounted, in microseconds. Until then the directory seems to be missing. */
+  long mountedAt;
+
   /** The new database cluster is not complete yet, so the agent finds no data here. */
   boolean founding;
 

@@ -341,7 +341,7 @@ public final class SimulatedHost {
   }
 
   @Nullable SimulatedDataDirectory disk() {
-    return disk;
+    return disk == null || clock.micros() < disk.mountedAt ? null : disk;
   }
 
   /** Removes the data directory from its place while it is rewound. */

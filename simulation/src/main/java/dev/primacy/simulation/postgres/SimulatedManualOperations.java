@@ -1,5 +1,7 @@
 package dev.primacy.simulation.postgres;
 
+import java.util.Optional;
+
 /** Simulates people who act on a server without its agent, for example with {@code pg_ctl}. */
 public final class SimulatedManualOperations {
 
@@ -55,6 +57,39 @@ public final class SimulatedManualOperations {
   /** Streams under a standby's name, like {@code pg_receivewal --synchronous}. */
   public void streamAs(String applicationName) {
     host.running().ifPresent(i -> i.sync().strangers().add(applicationName));
+  }
+
+  /** Ends a stream that {@link #streamAs} began. */
+  public void endStream(String applicationName) {
+    Optional.ofNullable(host.instance())
+        .ifPresent(i -> i.sync().strangers().remove(applicationName));
+  }
+
+  /** Hides the data directory of a server that is down, like a volume that is mounted late. */
+  public void mountAfter(long micros) {
+    SimulatedDataDirectory disk = host.disk();
+    if (disk != null && !disk.founding && host.instance() == null) {
+      disk.mountedAt = host.clock().micros() + micros;
+    }
+  }
+
+  /**
+   * Changes a setting that Primacy owns, and reloads. A standby loses its upstream. A primary gets
+   * {@code synchronous_commit = off}, or waits for a standby that does not exist.
+   */
+  public void changeSetting() {
+    host.running()
+        .filter(i -> !i.isFrozen())
+        .ifPresent(server -> {
+          if (server.isRecovering()) {
+            server.disk().upstream = Optional.empty();
+          } else if (host.dice().chance(0.5)) {
+            server.disk().synchronousCommit = false;
+          } else {
+            server.disk().names = SimulatedSyncStandbyNames.SENTINEL;
+          }
+          server.reload();
+        });
   }
 
   /**

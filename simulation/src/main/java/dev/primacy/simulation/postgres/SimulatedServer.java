@@ -44,6 +44,7 @@ public final class SimulatedServer implements LocalServer {
 
   @Override
   public LocalFacts look() {
+    revertSettings();
     LocalFacts facts = observe();
     if (facts.server() instanceof ObservedServer.Standby standby && !acting) {
       keepSentinel();
@@ -52,6 +53,17 @@ public final class SimulatedServer implements LocalServer {
       }
     }
     return facts;
+  }
+
+  /** If the durability rule was changed, its proof is void, and the agent loads it again. */
+  private void revertSettings() {
+    SimulatedDataDirectory disk = host.disk();
+    if (disk != null && !acting) {
+      disk.synchronousCommit = true;
+      if (loadedNames.filter(names -> !names.equals(disk.names)).isPresent()) {
+        unproven();
+      }
+    }
   }
 
   /** A paused standby cannot connect to its upstream. */
@@ -250,6 +262,7 @@ public final class SimulatedServer implements LocalServer {
   }
 
   void unproven() {
+    loaded = Optional.empty();
     loadedNames = Optional.empty();
   }
 

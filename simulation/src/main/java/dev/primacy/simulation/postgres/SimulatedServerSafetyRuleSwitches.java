@@ -21,6 +21,7 @@ package dev.primacy.simulation.postgres;
  * @param markerAcknowledged the epoch marker counts only when it is acknowledged under the loaded
  *     rule
  * @param timelineIds a timeline is identified by an id, and not by its number alone
+ * @param commandLine settings on which commits depend are on the command line of the server
  */
 public record SimulatedServerSafetyRuleSwitches(
     boolean endReceiver,
@@ -33,9 +34,10 @@ public record SimulatedServerSafetyRuleSwitches(
     boolean settle,
     boolean oneStreamEach,
     boolean markerAcknowledged,
-    boolean timelineIds) {
+    boolean timelineIds,
+    boolean commandLine) {
 
   public static final SimulatedServerSafetyRuleSwitches ALL =
       new SimulatedServerSafetyRuleSwitches(
-          true, true, true, true, true, true, true, true, true, true, true);
+          true, true, true, true, true, true, true, true, true, true, true, true);
 }

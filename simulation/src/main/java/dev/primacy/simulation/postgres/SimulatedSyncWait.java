@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * Simulates how commits wait for synchronous standbys.
@@ -24,6 +23,8 @@ final class SimulatedSyncWait {
   private final List<String> strangers = new ArrayList<>();
   private boolean defined;
   private long released;
+  // What the standbys would have released without the strangers.
+  private long releasedByStandbys;
 
   SimulatedSyncWait(SimulatedInstance server, boolean defined) {
     this.server = server;
@@ -36,7 +37,8 @@ final class SimulatedSyncWait {
   }
 
   void flushed(SimulatedWalRecord record, Runnable acknowledged) {
-    if (!defined || record.end() <= released) {
+    boolean waits = server.disk().synchronousCommit || server.host().rules().commandLine();
+    if (!waits || !defined || record.end() <= released) {
       acknowledge(new Waiter(record, acknowledged));
     } else {
       waiters.add(new Waiter(record, acknowledged));
@@ -71,19 +73,19 @@ final class SimulatedSyncWait {
   }
 
   private void release(SimulatedSyncStandbyNames loaded) {
-    Stream<Long> standbys =
-        server.links().stream()
-            .filter(SimulatedReplicationConnection::isSynchronous)
-            .map(SimulatedReplicationConnection::flushed);
-    Stream<Long> others =
-        strangers.stream().filter(loaded::names).map(_ -> server.disk().flushed.end());
-    List<Long> positions =
-        Stream.concat(standbys, others).sorted(Comparator.reverseOrder()).toList();
-    int required = loaded.required();
-    if (positions.size() < required || positions.get(required - 1) <= released) {
-      return;
+    List<Long> positions = new ArrayList<>();
+    for (SimulatedReplicationConnection link : server.links()) {
+      if (link.isSynchronous()) {
+        positions.add(link.flushed());
+      }
     }
-    released = positions.get(required - 1);
+    releasedByStandbys = Math.max(releasedByStandbys, reachedBy(loaded.required(), positions));
+    for (String name : strangers) {
+      if (loaded.names(name)) {
+        positions.add(server.disk().flushed.end());
+      }
+    }
+    released = Math.max(released, reachedBy(loaded.required(), positions));
     for (Iterator<Waiter> i = waiters.iterator(); i.hasNext(); ) {
       Waiter waiter = i.next();
       if (waiter.record.end() <= released) {
@@ -93,8 +95,18 @@ final class SimulatedSyncWait {
     }
   }
 
+  private static long reachedBy(int required, List<Long> positions) {
+    positions.sort(Comparator.reverseOrder());
+    return required == 0 || positions.size() < required ? 0 : positions.get(required - 1);
+  }
+
   private void acknowledge(Waiter waiter) {
-    server.host().witness().acknowledged(server.host(), waiter.record, defined);
+    long end = waiter.record.end();
+    if (releasedByStandbys < end && end <= released) {
+      server.host().witness().acknowledgedByStranger(server.host(), waiter.record);
+    } else {
+      server.host().witness().acknowledged(server.host(), waiter.record, defined);
+    }
     waiter.acknowledged.run();
   }
 }

@@ -1,0 +1,121 @@
+package dev.primacy.manager;
+
+import dev.primacy.api.v1.ExplainRequest;
+import dev.primacy.api.v1.ExplainResponse;
+import dev.primacy.api.v1.HistoryResponse;
+import dev.primacy.api.v1.NodeProblem;
+import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.consensus.ReplicatedLog;
+import dev.primacy.core.cluster.AllClusters;
+import dev.primacy.core.cluster.ClusterId;
+import dev.primacy.core.cluster.Entry;
+import dev.primacy.core.cluster.Names;
+import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.cluster.OperationRecord;
+import dev.primacy.core.decision.ClusterView;
+import dev.primacy.manager.ControlLoop.Snapshot;
+import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.ApiValueMapper;
+import dev.primacy.wire.ClusterStatusMapper;
+import dev.primacy.wire.NodeStatusMapper;
+import dev.primacy.wire.OperationMapper;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+
+/** Answers the requests that change nothing, from the newest state that this manager has seen. */
+record OperatorQuestions(
+    ManagerSettings settings,
+    ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> log,
+    Supplier<SortedMap<ClusterId, Snapshot>> snapshots,
+    PeerManagers peers,
+    AgentStreams agents) {
+
+  /** Returns the state of the managers and of one cluster, or of all if the name is empty. */
+  StatusResponse status(String cluster) {
+    StatusResponse.Builder response =
+        ManagerStatusMapper.of(settings, log.status(), peers)
+            .setAnsweredBy(settings.id().name())
+            .setInsecureNetwork(settings.isExposed());
+    for (Snapshot snapshot :
+        cluster.isEmpty() ? snapshots.get().values() : List.of(snapshot(cluster))) {
+      response.addClusters(ClusterStatusMapper.of(snapshot.view(), snapshot.waiting()));
+      response.addAllCertificates(agents.certificates(snapshot.view().state().id()));
+    }
+    lost().forEach((id, nodes) -> response.addLost(ClusterStatusMapper.lost(id, nodes)));
+    return response.build();
+  }
+
+  ExplainResponse explain(ExplainRequest request) {
+    Snapshot snapshot = snapshot(request.getCluster());
+    ClusterView view = snapshot.view();
+    ExplainResponse.Builder response =
+        ExplainResponse.newBuilder()
+            .setCluster(request.getCluster())
+            .setVerdict(ApiEnums.VERDICT.write(view.judgement().verdict()))
+            .setFailoverBudget(ClusterStatusMapper.failoverBudget(view));
+    snapshot.waiting().map(ApiEnums.NO_ACTION_REASON::write).ifPresent(response::setWaiting);
+    view.judgement().evidence().stream()
+        .map(ApiValueMapper::sighting)
+        .forEach(response::addEvidence);
+    NoFailoverExplanation.of(view).ifPresent(response::setBestLeft);
+    view.state().nodes().ids().stream()
+        .flatMap(id -> nodeProblem(view, id).stream())
+        .forEach(response::addNodeProblems);
+    operation(snapshot, request).map(OperationMapper::of).ifPresent(response::setOperation);
+    return response.build();
+  }
+
+  HistoryResponse history(String cluster) {
+    HistoryResponse.Builder response = HistoryResponse.newBuilder().setCluster(cluster);
+    snapshot(cluster).view().state().history().stream()
+        .map(OperationMapper::of)
+        .forEach(response::addOperations);
+    log.state().orders().stream()
+        .filter(order -> order.cluster().isEmpty() || order.cluster().equals(cluster))
+        .map(OperationMapper::order)
+        .forEach(response::addOrders);
+    return response.build();
+  }
+
+  /**
+   * Returns the clusters whose agents follow a record that these managers do not have, with the
+   * nodes that say so.
+   */
+  private SortedMap<ClusterId, SortedSet<NodeId>> lost() {
+    SortedMap<ClusterId, SortedSet<NodeId>> lost = new TreeMap<>(agents.lost());
+    snapshots
+        .get()
+        .forEach((id, snapshot) -> {
+          if (snapshot.view().isSuperseded()) {
+            lost.put(id, new TreeSet<>(agents.heard(id).keySet()));
+          }
+        });
+    return lost;
+  }
+
+  Snapshot snapshot(String cluster) {
+    Snapshot snapshot = Names.isName(cluster) ? snapshots.get().get(new ClusterId(cluster)) : null;
+    if (snapshot == null) {
+      throw UnknownClusterRefusal.named(cluster, snapshots.get().keySet()).toException();
+    }
+    return snapshot;
+  }
+
+  private static Optional<NodeProblem> nodeProblem(ClusterView view, NodeId id) {
+    return NodeStatusMapper.problem(view, id)
+        .map(words -> NodeProblem.newBuilder().setNode(id.name()).setProblem(words).build());
+  }
+
+  private static Optional<OperationRecord> operation(Snapshot snapshot, ExplainRequest request) {
+    List<OperationRecord> history = snapshot.view().state().history();
+    if (request.getOperation() == 0) {
+      return history.isEmpty() ? Optional.empty() : Optional.of(history.getLast());
+    }
+    return history.stream().filter(r -> r.id() == request.getOperation()).findFirst();
+  }
+}
