@@ -11,6 +11,7 @@
   <description>The package for Debian and Ubuntu, with systemd units and a Java runtime of its own.</description>
   <properties>
     <installation>${project.build.directory}/primacy</installation>
+    <rpm.architecture>${os.arch}</rpm.architecture>
   </properties>
   <dependencies>
     <dependency>
@@ -114,6 +115,62 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <!-- The same files as an RPM. -->
+        <groupId>de.dentrassi.maven</groupId>
+        <artifactId>rpm</artifactId>
+        <version>1.13.0</version>
+        <executions>
+          <execution>
+            <phase>package</phase>
+            <goals>
+              <goal>rpm</goal>
+            </goals>
+            <configuration>
+              <packageName>primacy</packageName>
+              <outputFileName>primacy.rpm</outputFileName>
+              <summary>Automatic failover for PostgreSQL</summary>
+              <description>The manager, the agent and the commands, with a Java runtime of their own.</description>
+              <architecture>${rpm.architecture}</architecture>
+              <evalHostname>false</evalHostname>
+              <skipSigning>true</skipSigning>
+              <attach>false</attach>
+              <defaultRuleset>programs</defaultRuleset>
+              <rulesets>
+                <ruleset>
+                  <id>programs</id>
+                  <rules>
+                    <rule><when><prefix>/usr/share/primacy/runtime/bin/</prefix></when><mode>0755</mode></rule>
+                    <rule><when><suffix>/jspawnhelper</suffix></when><mode>0755</mode></rule>
+                    <rule><when><suffix>/primacy/primacy</suffix></when><mode>0755</mode></rule>
+                  </rules>
+                </ruleset>
+              </rulesets>
+              <entries>
+                <entry><name>/usr/share/primacy</name><collect><from>${installation}</from></collect></entry>
+                <entry><name>/usr</name><collect><from>${project.build.directory}/root/usr</from><directories>false</directories></collect></entry>
+                <entry><name>/usr/lib</name><collect><from>${project.build.directory}/root/lib</from><directories>false</directories></collect></entry>
+                <entry><name>/usr/bin/primacy</name><linkTo>../share/primacy/primacy</linkTo></entry>
+                <entry><name>/etc/primacy</name><directory>true</directory></entry>
+              </entries>
+              <afterInstallation><script>sh /usr/share/primacy/lib/after-install</script></afterInstallation>
+              <beforeRemoval><script>[ "$1" != 0 ] || systemctl disable --now primacy-agent primacy-manager || true</script></beforeRemoval>
+              <afterRemoval><script>[ "$1" != 0 ] || rm -rf /usr/share/primacy</script></afterRemoval>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
+  <profiles>
+    <profile>
+      <id>x86_64</id>
+      <activation>
+        <os><arch>amd64</arch></os>
+      </activation>
+      <properties>
+        <rpm.architecture>x86_64</rpm.architecture>
+      </properties>
+    </profile>
+  </profiles>
 </project>

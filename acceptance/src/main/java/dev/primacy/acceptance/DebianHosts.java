@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.testcontainers.DockerClientFactory;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.Network;
@@ -32,6 +33,9 @@ import org.testcontainers.utility.DockerImageName;
 final class DebianHosts implements AutoCloseable {
 
   static final List<String> NAMES = List.of("pg1", "pg2", "pg3");
+
+  /** If this directory exists, the hosts see it too. */
+  static final Path NEWEST_POSTGRESQL = Path.of("/opt/newest-postgresql");
 
   private static final String IMAGE = "primacy-host:2";
   private static final String SUBNET = "10.91.0.";
@@ -146,6 +150,8 @@ final class DebianHosts implements AutoCloseable {
         .withNetwork(network)
         .withNetworkAliases(name)
         .withCopyToContainer(Transferable.of(key, OWNER_ONLY), "/root/.ssh/authorized_keys")
+        // Otherwise each installation of the package takes a minute for its start-up caches.
+        .withCopyToContainer(Transferable.of("PRIMACY_CACHE=off\n"), "/etc/environment")
         .withTmpFs(Map.of("/run", "rw", "/run/lock", "rw", "/tmp", "rw"))
         .withStartupCheckStrategy(
             new IsRunningStartupCheckStrategy().withTimeout(Duration.ofMinutes(1)))
@@ -155,7 +161,11 @@ final class DebianHosts implements AutoCloseable {
           config
               .withCapAdd(Capability.SYS_ADMIN)
               .withSecurityOpts(List.of("seccomp=unconfined"))
-              .withBinds(Bind.parse("/sys/fs/cgroup:/sys/fs/cgroup:ro"));
+              .withBinds(
+                  Stream.of(Path.of("/sys/fs/cgroup"), NEWEST_POSTGRESQL)
+                      .filter(Files::exists)
+                      .map(path -> Bind.parse(path + ":" + path + ":ro"))
+                      .toList());
           command.withHostName(name).withIpv4Address(address(name));
         });
   }

@@ -62,6 +62,22 @@ final class DebianPackageIT {
   }
 
   @Test
+  void theRpmContainsTheSameProgram(@TempDir Path other) throws IOException, InterruptedException {
+    Assumptions.assumeTrue(
+        Files.isExecutable(Path.of("/usr/bin/rpm2archive")),
+        "rpm2archive is missing: apt install rpm");
+    run(
+        "sh",
+        "-c",
+        "rpm2archive -n - <%s | tar -x -C %s"
+            .formatted(PACKAGE.resolveSibling("primacy.rpm"), other));
+    assertThat(run(other.resolve("usr/bin/primacy").toString(), "version"))
+        .isEqualTo(run(host.resolve("usr/bin/primacy").toString(), "version"));
+    assertThat(other.resolve("usr/share/primacy/runtime/bin/java")).isExecutable();
+    assertThat(other.resolve("usr/lib/systemd/system/primacy-agent.service")).exists();
+  }
+
+  @Test
   void aLaterCommitGivesAHigherVersionForThisMachine() throws IOException, InterruptedException {
     assertThat(run("dpkg-deb", "--field", PACKAGE.toString(), "Version"))
         .matches("\\d+\\.\\d+\\.\\d+(~snapshot20\\d{12})?\\n");

@@ -17,7 +17,10 @@ class InstallationIT extends OnFreshHosts {
   @BeforeAll
   static void install() throws IOException, InterruptedException {
     List<String> blocks = commands(Path.of("../docs/installation.md"));
+    // One host makes its start-up caches, as all hosts of an operator do.
+    String _ = shell("ssh pg1 mv /etc/environment .");
     System.out.println(shell(String.join("", blocks.subList(1, blocks.size()))));
+    String _ = shell("ssh pg1 'mv environment /etc && pgrep -f AOTCache=.*[a]gent'");
   }
 
   @Test
@@ -37,9 +40,14 @@ class InstallationIT extends OnFreshHosts {
       assertThat(shell("primacy history")).contains("by the shutdown of " + primary);
       System.out.println("its host is restarted: " + after(writer, gaps));
 
+      String postmaster =
+          "ssh %s head -n 3 /var/lib/postgresql/orders/postmaster.pid".formatted(next);
+      String before = shell(postmaster);
+      disturbAgent(next);
       renewCertificates();
       replaceManager();
       upgrade();
+      assertThat(shell(postmaster)).as("PostgreSQL was not restarted").isEqualTo(before);
       assertThat(awaitSteady()).as("an upgrade moves no primary").isEqualTo(next);
       assertNothingLost(writer);
     }
@@ -65,6 +73,15 @@ class InstallationIT extends OnFreshHosts {
 
   private static List<AcknowledgedWriter.Gap> after(AcknowledgedWriter writer, int gaps) {
     return writer.gaps().subList(gaps, writer.gaps().size());
+  }
+
+  /** The agent crashes, and Debian restarts its own clusters, as after an upgrade of PostgreSQL. */
+  private static void disturbAgent(String host) throws IOException, InterruptedException {
+    String _ =
+        shell(
+            "ssh %s 'systemctl kill --kill-who=main -s KILL primacy-agent && systemctl restart postgresql'"
+                .formatted(host));
+    awaitSteady();
   }
 
   /** As docs/security.md says. Nothing is restarted. */
