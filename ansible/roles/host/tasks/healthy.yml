@@ -8,6 +8,5 @@
   retries: "{{ (primacy_patience / 2) | int }}"
   delay: 2
   changed_when: false
-  failed_when: not primacy_is_healthy
   delegate_to: localhost
   become: false

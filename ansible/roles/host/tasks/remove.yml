@@ -38,3 +38,16 @@
       runuser --user postgres -- /usr/lib/postgresql/{{ primacy_postgresql_version }}/bin/pg_ctl
       stop --pgdata {{ primacy_data_dir | quote }} --mode fast
     removes: "{{ primacy_data_dir }}/postmaster.pid"
+
+- name: Let the managers forget the node, as soon as no commit waits for it
+  ansible.builtin.command:
+    cmd: "{{ primacy_command }} remove-node {{ primacy_name }} --cluster {{ primacy_cluster }}"
+    creates: /never
+  environment: "{{ primacy_environment }}"
+  register: primacy_removed
+  until: primacy_removed is not failed
+  retries: "{{ (primacy_patience / 2) | int }}"
+  delay: 2
+  delegate_to: localhost
+  become: false
+  when: primacy_name in primacy_status_of_cluster.nodes | map(attribute='name')

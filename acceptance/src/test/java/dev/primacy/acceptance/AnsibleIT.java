@@ -22,12 +22,16 @@ class AnsibleIT extends OnFreshHosts {
   private static final String NOTHING_CHANGED = "(?s).*PLAY RECAP(?!.*changed=[1-9]).*";
 
   @Test
-  void installsUpgradesAndRemovesANodeWithoutLosingARow()
+  void installsUpgradesAndRemovesAndAddsAHostWithoutLosingARow()
       throws IOException, InterruptedException, SQLException {
     Files.createSymbolicLink(directory.resolve("ansible"), Path.of("../ansible").toRealPath());
     Iterator<String> blocks = commands(Path.of("../docs/ansible.md")).listIterator(1);
-    System.out.println(shell(blocks.next()));
-    System.out.println(shell(blocks.next()));
+    String install = blocks.next();
+    assertThat(Path.of("../README.md")).content().contains(install);
+    String version = useNewestPostgresql();
+    System.out.println(shell(install));
+    assertThat(shell(blocks.next())).contains("certificates: the first one expires in 364 days");
+    assertThat(shell("ssh pg1 cat /var/lib/postgresql/orders/PG_VERSION")).startsWith(version);
     String primary = awaitSteady();
     try (AcknowledgedWriter writer = startWriter(primary)) {
       assertThat(shell(blocks.next()))
@@ -41,14 +45,34 @@ class AnsibleIT extends OnFreshHosts {
 
       System.out.println(shell(blocks.next()));
       String _ = shell("ssh root@pg3 '! pgrep postgres'");
+      assertThat(shell("primacy status")).doesNotContain("pg3");
       String add = blocks.next();
       System.out.println(shell(add));
       awaitSteady();
+      assertThat(shell("primacy status")).contains("pg3:5432", "pg3:7400");
       assertThat(shell(add)).as("a second run").matches(NOTHING_CHANGED);
       assertThat(shell(blocks.next())).contains("primacy_parameters");
       System.out.println("pauses: " + writer.gaps());
       assertNothingLost(writer);
     }
+  }
+
+  /** Returns the major version that the hosts will use. {@link InstallationIT} uses Debian's. */
+  private static String useNewestPostgresql() throws IOException, InterruptedException {
+    if (Files.notExists(DebianHosts.NEWEST_POSTGRESQL)) {
+      System.out.println(
+          DebianHosts.NEWEST_POSTGRESQL + " is missing, so this test uses PostgreSQL 15");
+      return "15";
+    }
+    return shell(
+        """
+        version=$(%1$s/bin/postgres -V | grep -oE '[0-9]+' | head -n 1)
+        for i in 1 2 3; do ssh pg$i ln -s %1$s /usr/lib/postgresql/$version; done
+        mkdir group_vars
+        echo "primacy_postgresql_version: $version" >group_vars/all.yml
+        echo $version
+        """
+            .formatted(DebianHosts.NEWEST_POSTGRESQL));
   }
 
   /** Makes a package with another checksum, as a new build does. */
