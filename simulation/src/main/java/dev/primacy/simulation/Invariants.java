@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Epoch;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.OperationRecord;
+import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.SyncStandbyGrant;
 import dev.primacy.core.decision.ClusterView;
@@ -58,6 +59,7 @@ final class Invariants {
         new SameViewSameDecision(),
         new CommitInvariants.NothingReadVanishes(),
         new TimelinesAreUnique(),
+        new LateDataAreNotReplaced(),
         new CommitInvariants.NobodyAcknowledgesWhatItLacks());
   }
 
@@ -74,6 +76,22 @@ final class Invariants {
           throw new InvariantViolation(
               getClass(), "%s and %s told to lead epoch %s".formatted(other, node, goal.epoch()));
         }
+      }
+    }
+  }
+
+  /** No standby is cloned for lack of data while its volume is only late. */
+  static final class LateDataAreNotReplaced implements Invariant {
+    @Override
+    public void appended(
+        World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
+      if (command instanceof ReplicatedCommand.OrderRebuild(NodeId node, RebuildReason reason)
+          && reason == RebuildReason.NO_DATA
+          && world.host(node).losses() == 0
+          && world.host(node).byHand().isUnmounted()
+          && !(world.agent(node).memory().goal() instanceof Goal.Rebuild)
+          && world.agent(node).memory().token() != 0) {
+        throw new InvariantViolation(getClass(), node + " is to be cloned, but has lost nothing");
       }
     }
   }

@@ -15,10 +15,10 @@ import static dev.primacy.simulation.SimulatedFault.FREEZE_AGENT;
 import static dev.primacy.simulation.SimulatedFault.FREEZE_SERVER;
 import static dev.primacy.simulation.SimulatedFault.KILL_POSTMASTER;
 import static dev.primacy.simulation.SimulatedFault.KILL_SERVER;
+import static dev.primacy.simulation.SimulatedFault.LATE_VOLUME;
 import static dev.primacy.simulation.SimulatedFault.LOSE_MANAGERS;
 import static dev.primacy.simulation.SimulatedFault.LOSE_STATE_FILE;
 import static dev.primacy.simulation.SimulatedFault.OVERLOAD_SERVER;
-import static dev.primacy.simulation.SimulatedFault.POWER_CUT;
 import static dev.primacy.simulation.SimulatedFault.POWER_OFF;
 import static dev.primacy.simulation.SimulatedFault.PROMOTE_BY_HAND;
 import static dev.primacy.simulation.SimulatedFault.REPLACE_HOST;
@@ -197,7 +197,7 @@ final class CanaryWorlds {
   }
 
   private static void nodes(SortedMap<String, LongFunction<ScenarioDraft>> worlds) {
-    worlds.put("node.awaitsData", s -> tight(s, POWER_CUT).livenessMillis(10_000));
+    worlds.put("node.awaitsData", s -> tight(s, LATE_VOLUME));
     worlds.put("node.refuseOlderOrders", s -> tight(s, STRAY_ORDER, FALSE_SUSPICION, KILL_SERVER));
     worlds.put(
         "node.newbornObeysNothingOld",

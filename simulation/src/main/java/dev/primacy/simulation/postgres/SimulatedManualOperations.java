@@ -73,6 +73,11 @@ public final class SimulatedManualOperations {
     }
   }
 
+  /** Whether there are data that {@link #mountAfter} still hides. */
+  public boolean isUnmounted() {
+    return host.hasData() && host.disk() == null;
+  }
+
   /**
    * Changes a setting that Primacy owns, and reloads. A standby loses its upstream. A primary gets
    * {@code synchronous_commit = off}, or waits for a standby that does not exist.
