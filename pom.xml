@@ -28,6 +28,7 @@
     <module>agent</module>
     <module>manager</module>
     <module>client</module>
+    <module>pooler</module>
     <module>operatorclient</module>
     <module>localcluster</module>
     <module>cli</module>
@@ -196,7 +197,6 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.16.0</version>
           <configuration>
-            <fork>true</fork>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>
@@ -205,7 +205,8 @@
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(sources|test-sources)/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF</arg>
-              <!-- The compiler ends long before the JVM's second tier would pay off. -->
+              <!-- If Maven runs on an older JDK, the compiler gets a JVM of its own with these options. Otherwise .mvn/jvm.config applies. -->
+              <arg>-J-Xms512m</arg>
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
@@ -400,6 +401,23 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- For `make fuzz`. -->
+      <id>jazzer</id>
+      <activation>
+        <property>
+          <name>jazzer</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>com.code-intelligence</groupId>
+          <artifactId>jazzer</artifactId>
+          <version>0.30.0</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
     <profile>
       <!-- `mvn spotless:apply -pl MODULE` formats one module. It runs inside Maven's own JVM, which must then be Java 25. -->
       <id>format</id>

@@ -12,6 +12,11 @@
   <dependencies>
     <dependency>
       <groupId>dev.primacy</groupId>
+      <artifactId>primacy-pooler</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.primacy</groupId>
       <artifactId>primacy-core</artifactId>
       <version>${project.version}</version>
     </dependency>

@@ -81,6 +81,10 @@
         <directory>src/main/resources</directory>
         <filtering>true</filtering>
       </resource>
+      <resource>
+        <directory>src/main/page</directory>
+        <targetPath>dev/primacy/manager</targetPath>
+      </resource>
     </resources>
   </build>
   <profiles>

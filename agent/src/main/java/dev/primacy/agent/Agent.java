@@ -35,6 +35,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -56,6 +57,8 @@ public final class Agent implements AutoCloseable {
 
   private static final int FEATURE_LEVEL = 1;
   private static final int CERTIFICATE_SECONDS = 5;
+  // The default of Patroni's ttl, after which its liveness check fails.
+  private static final Duration REPORT_IS_OLD = Duration.ofSeconds(30);
 
   private final AgentSettings settings;
   private final AgentStateFile promises;
@@ -70,6 +73,8 @@ public final class Agent implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("redial").daemon().factory());
   private final HttpServer http;
+  private final Optional<HttpServer> health;
+  private final PrimaryEvidence evidence;
   private final RefusalsByManagers refusals;
   private final CompletableFuture<End> ended = new CompletableFuture<>();
   private volatile Optional<AgentGauges.Told> last = Optional.empty();
@@ -85,6 +90,7 @@ public final class Agent implements AutoCloseable {
     this.settings = settings;
     Metrics metrics = Metrics.ofAgent(settings.cluster().name(), settings.node().name());
     LocalServerSettings postgres = settings.postgres();
+    evidence = new PrimaryEvidence(postgres);
     questions = new PeerProber(answered -> answer(link -> link.answer(answered)), metrics);
     inspections =
         new ActivityResponder(
@@ -138,14 +144,21 @@ public final class Agent implements AutoCloseable {
     metrics.gauges(
         new AgentGauges(() -> last, measured::running, loop::hasGivenUpClone, links::all)
             .andThen(this::tellCertificate));
-    http =
-        AgentPages.serve(
-            settings.http(), settings.tls(), () -> last.map(AgentGauges.Told::report), metrics);
+    http = AgentPages.serve(settings.http(), settings.tls(), this::checks, metrics);
+    health =
+        settings.health().isPresent()
+            ? Optional.of(AgentPages.serveHealth(settings.health().get(), this::checks))
+            : Optional.empty();
     control =
         Thread.ofPlatform()
             .name("control")
             .uncaughtExceptionHandler((_, e) -> ended.completeExceptionally(e))
             .unstarted(loop);
+  }
+
+  private Optional<PatroniChecks> checks() {
+    return last.filter(told -> System.nanoTime() - told.at() < REPORT_IS_OLD.toNanos())
+        .map(told -> new PatroniChecks(told.report(), evidence.standing(), evidence::isCurrent));
   }
 
   /** Repeats the report, because a renewed certificate does not show on an open connection. */
@@ -248,6 +261,8 @@ public final class Agent implements AutoCloseable {
     links.close();
     redial.shutdownNow();
     http.stop(0);
+    health.ifPresent(port -> port.stop(0));
+    evidence.close();
     leases.close();
     server.close();
     promises.close();
@@ -281,6 +296,7 @@ public final class Agent implements AutoCloseable {
 
   private void heard(ReportsReceived confirmation) {
     loop.post(new AgentEvent.ManagerHeard());
+    evidence.confirmed(confirmation.getStanding());
     last.map(told -> told.report().memory().accepted().generation())
         .ifPresent(obeyed ->
             KnownManagers.read(confirmation.getManagers())

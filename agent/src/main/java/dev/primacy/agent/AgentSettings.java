@@ -15,6 +15,7 @@ import java.util.Optional;
  *
  * @param managers the gRPC addresses of all managers
  * @param http address of the health and metrics pages
+ * @param health another address, for the health checks alone and without TLS
  * @param settings the node's settings that the agent reports to the managers
  * @param tls this agent's certificate; without it, no connection is secured
  */
@@ -23,6 +24,7 @@ public record AgentSettings(
     NodeId node,
     List<Address> managers,
     Address http,
+    Optional<Address> health,
     LocalServerSettings postgres,
     NodeSettings settings,
     Optional<TlsFiles> tls) {
@@ -38,6 +40,7 @@ public record AgentSettings(
         node,
         managers,
         http,
+        health,
         postgres.with(changed.postgres.parameters(), changed.postgres.hba()),
         settings,
         tls);

@@ -124,14 +124,13 @@ final class AgentGaugesTest {
               () -> Optional.of(new InstrumentedLocalServer.Running("clone", now)),
               () -> true,
               () -> List.of(link)));
-      return scrape(report);
+      return scrape();
     }
   }
 
-  private Page scrape(AgentReport report) throws Exception {
+  private Page scrape() throws Exception {
     HttpServer http =
-        AgentPages.serve(
-            new Address("127.0.0.1", 0), Optional.empty(), () -> Optional.of(report), metrics);
+        AgentPages.serve(new Address("127.0.0.1", 0), Optional.empty(), Optional::empty, metrics);
     try (HttpClient client = HttpClient.newHttpClient()) {
       URI uri = URI.create("http://127.0.0.1:" + http.getAddress().getPort() + "/metrics");
       return Page.read(

@@ -18,6 +18,7 @@ import dev.primacy.api.v1.ManagerProto;
 import dev.primacy.api.v1.OperationProto;
 import dev.primacy.api.v1.OperatorProto;
 import dev.primacy.api.v1.PolicyProto;
+import dev.primacy.api.v1.PoolerProto;
 import dev.primacy.api.v1.RecoveryProto;
 import dev.primacy.api.v1.StateProto;
 import dev.primacy.api.v1.TopologyProto;
@@ -51,6 +52,7 @@ class WireCompatibilityTest {
         RecoveryProto.getDescriptor(),
         PolicyProto.getDescriptor(),
         CommitsProto.getDescriptor(),
+        PoolerProto.getDescriptor(),
         MaintenanceProto.getDescriptor(),
         InspectionProto.getDescriptor(),
         StateProto.getDescriptor());

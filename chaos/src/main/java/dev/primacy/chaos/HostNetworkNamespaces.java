@@ -29,6 +29,14 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
     IN("chain input { type filter hook input priority 0; policy drop; iif lo accept; }"),
     OUT("chain output { type filter hook output priority 0; policy drop; oif lo accept; }"),
     BOTH(IN.chains + "\n" + OUT.chains),
+    /** Only the caller still reaches the host, like a client in the same rack. */
+    OTHER_HOSTS(
+        "chain input { type filter hook input priority 0; policy drop; iif lo accept; ip saddr "
+            + NETWORK
+            + "1 accept; }\n"
+            + "chain output { type filter hook output priority 0; policy drop; oif lo accept; ip daddr "
+            + NETWORK
+            + "1 accept; }"),
     /** Only attempts to connect to PostgreSQL; existing connections go on. */
     CONNECTIONS_TO_POSTGRES(
         "chain input { type filter hook input priority 0; policy accept; iif lo accept;"

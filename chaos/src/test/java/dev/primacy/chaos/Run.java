@@ -1,6 +1,7 @@
 package dev.primacy.chaos;
 
 import dev.primacy.localcluster.LocalCluster;
+import dev.primacy.localcluster.StartupCacheTraining;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -43,6 +44,11 @@ record Run(int exit, List<String> out, List<String> err) {
     Map<String, String> environment = new HashMap<>();
     environment.put("HOME", directory.toString());
     environment.put("PRIMACY_MANAGERS", managers);
+    // An agent's cache has most classes that a command needs.
+    Path cache = StartupCacheTraining.caches(directory.resolve("program/lib")).getLast();
+    if (Files.exists(cache)) {
+      environment.put("PRIMACY_JAVA_OPTS", "-XX:AOTCache=" + cache);
+    }
     if (cluster.plan().hasTls()) {
       environment.put("PRIMACY_CERTIFICATES", cluster.plan().tls().toString());
     }
@@ -121,6 +127,10 @@ record Run(int exit, List<String> out, List<String> err) {
 
     boolean hasEnded() {
       return !process.isAlive();
+    }
+
+    void kill() {
+      process.destroyForcibly().onExit().join();
     }
 
     void terminate() {

@@ -1,5 +1,8 @@
 package dev.primacy.cli;
 
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.output.CheckText;
@@ -37,6 +40,11 @@ final class CheckCommand implements Callable<Integer> {
   @Option(names = "--quiet", description = "Print only problems.")
   private boolean quiet;
 
+  @Option(
+      names = "--allow-pending-restart",
+      description = "A setting that waits for a restart of PostgreSQL is no problem.")
+  private boolean allowsPendingRestart;
+
   private final CommandContext shell;
 
   CheckCommand(CommandContext shell) {
@@ -50,12 +58,26 @@ final class CheckCommand implements Callable<Integer> {
         StatusRequest.newBuilder().setCluster(cluster == null ? "" : cluster).build();
     try (ManagerClient managers = remote.connect()) {
       StatusResponse status = managers.leader(operator -> operator.status(request));
-      CheckText text = CheckText.of(status);
+      CheckText text = CheckText.of(allowsPendingRestart ? withoutPendingRestarts(status) : status);
       text.lines(remote.style(), quiet).forEach(shell.out()::println);
       if (text.hasProblems() && !quiet) {
         shell.say("problems were found; for details: primacy status");
       }
       return text.hasProblems() ? Exit.FAILED.code() : Exit.DONE.code();
     }
+  }
+
+  private static StatusResponse withoutPendingRestarts(StatusResponse status) {
+    StatusResponse.Builder rest = status.toBuilder();
+    for (ClusterStatus.Builder each : rest.getClustersBuilderList()) {
+      for (NodeStatus.Builder node : each.getNodesBuilderList()) {
+        var others =
+            node.getSettingsList().stream()
+                .filter(f -> f.getKind() != ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING)
+                .toList();
+        node.clearSettings().addAllSettings(others);
+      }
+    }
+    return rest.build();
   }
 }

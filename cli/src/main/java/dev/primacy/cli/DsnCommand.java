@@ -9,16 +9,35 @@ import dev.primacy.operatorclient.ManagerClient;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** The {@code dsn} command: prints a connection string that always reaches the current primary. */
 @Command(
     name = "dsn",
     mixinStandardHelpOptions = true,
-    description = "Prints a libpq connection string that always reaches the current primary.")
+    description = "Prints a connection string that always reaches the current primary.")
 final class DsnCommand implements Runnable {
 
   @Mixin private RemoteOptions remote;
   @Mixin private RemoteOptions.ClusterParameter cluster;
+
+  /** The drivers, each with its own form of a connection string. */
+  enum Driver {
+    LIBPQ,
+    JDBC,
+    SQLALCHEMY,
+    GO,
+    NODE
+  }
+
+  @Option(
+      names = "--for",
+      paramLabel = "DRIVER",
+      description = "libpq (the default), jdbc, sqlalchemy, go (pgx) or node (pg-native).")
+  private Driver driver = Driver.LIBPQ;
+
+  @Option(names = "--database", paramLabel = "NAME", description = "The database to connect to.")
+  private String database = "";
 
   private final CommandContext shell;
 
@@ -39,8 +58,26 @@ final class DsnCommand implements Runnable {
                 .formatted(topology.getCluster()));
       }
       ConnectionString dsn = ConnectionString.of(topology);
-      shell.out().println(remote.playground().map(marker -> loggedIn(dsn, marker)).orElse(dsn));
+      ConnectionString login = remote.playground().map(marker -> loggedIn(dsn, marker)).orElse(dsn);
+      shell
+          .out()
+          .println(
+              text(
+                  database.isEmpty() ? login : login.as(login.user(), database, login.password())));
     }
+  }
+
+  private String text(ConnectionString dsn) {
+    if (driver == Driver.NODE) {
+      shell.say(
+          "node-postgres takes several hosts only with pg-native; without it, connect through a pooler");
+    }
+    return switch (driver) {
+      case LIBPQ, NODE -> dsn.toString();
+      case JDBC -> dsn.jdbc();
+      case SQLALCHEMY -> dsn.sqlAlchemy();
+      case GO -> dsn.uri();
+    };
   }
 
   private ConnectionString loggedIn(ConnectionString dsn, PlaygroundDiscoveryFile marker) {

@@ -1,6 +1,7 @@
 package dev.primacy.cli;
 
 import dev.primacy.cli.config.HostConfiguration;
+import dev.primacy.cli.output.CheckText;
 import dev.primacy.manager.BuildVersion;
 import dev.primacy.manager.Manager;
 import dev.primacy.manager.ManagerSettings;
@@ -48,7 +49,7 @@ final class ManagerCommand implements Runnable {
     DaemonCommand.closeOnSignal(() -> close(running));
     Runnable onTurn = SystemdNotifier.ofProcess(1).loop(0);
     while (true) {
-      Manager manager = Manager.start(settings, onTurn);
+      Manager manager = Manager.start(settings, onTurn, status -> CheckText.of(status).problems());
       running.set(manager);
       log.info(
           "manager={} version={} listens on {}",

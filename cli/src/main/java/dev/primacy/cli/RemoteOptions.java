@@ -62,16 +62,17 @@ final class RemoteOptions {
 
   /** Returns the operator's certificate; empty for managers without TLS, as in a playground. */
   Optional<TlsFiles> certificate() {
+    return certificate(CertificateRole.OPERATOR);
+  }
+
+  Optional<TlsFiles> certificate(CertificateRole role) {
     String variable = shell.environment().getOrDefault("PRIMACY_CERTIFICATES", "");
     if (certificates == null && (variable.isBlank() || isForPlayground())) {
       return Optional.empty();
     }
     try {
       return Optional.of(
-          TlsFiles.open(
-              certificates == null ? Path.of(variable) : certificates,
-              CertificateRole.OPERATOR,
-              shell::say));
+          TlsFiles.open(certificates == null ? Path.of(variable) : certificates, role, shell::say));
     } catch (IOException e) {
       throw new CommandFailure(Exit.CONFIGURATION, String.valueOf(e.getMessage()));
     }
@@ -94,7 +95,7 @@ final class RemoteOptions {
     return PlaygroundDiscoveryDirectory.of(shell.environment()).running();
   }
 
-  private List<Address> addresses() {
+  List<Address> addresses() {
     if (managers != null) {
       return parse("--managers", managers);
     }

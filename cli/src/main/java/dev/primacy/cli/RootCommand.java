@@ -25,6 +25,7 @@ import picocli.CommandLine.Command;
       PlaygroundCommand.class,
       ManagerCommand.class,
       AgentCommand.class,
+      PoolerCommand.class,
       RehearseCommand.class,
       ClusterCommand.class,
       StatusCommand.class,

@@ -1,6 +1,7 @@
 package dev.primacy.cli;
 
 import dev.primacy.api.v1.GetTopologyResponse;
+import dev.primacy.cli.output.Format;
 import dev.primacy.cli.output.TopologyText;
 import dev.primacy.client.TopologyClient;
 import dev.primacy.client.TopologyMessageWriter;
@@ -79,12 +80,10 @@ final class TopologyCommand implements Runnable {
   }
 
   private void print(dev.primacy.api.v1.Topology topology) {
-    shell
-        .out()
-        .println(
-            output
-                .format()
-                .text(topology, () -> List.of(TopologyText.line(topology, remote.style()))));
+    String text =
+        output.format().text(topology, () -> List.of(TopologyText.line(topology, remote.style())));
+    // One line for each change, so that a shell can read it.
+    shell.out().println(output.format() == Format.JSON ? text.replaceAll("\n *", "") : text);
     shell.out().flush();
   }
 

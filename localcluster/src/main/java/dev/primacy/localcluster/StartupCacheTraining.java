@@ -44,7 +44,7 @@ public final class StartupCacheTraining {
   }
 
   /** Returns the start-up caches of managers and agents, where the launcher looks for them. */
-  static List<Path> caches(Path home) {
+  public static List<Path> caches(Path home) {
     return List.of(cache(home, MANAGER), cache(home, AGENT));
   }
 

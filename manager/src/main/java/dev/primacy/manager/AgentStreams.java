@@ -28,6 +28,7 @@ import dev.primacy.core.node.Order;
 import dev.primacy.core.node.RecordCopy;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.NodeStatusMapper;
 import dev.primacy.wire.OrderMapper;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -243,12 +244,22 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
     }
     return states
         .apply(key.cluster())
-        .map(ClusterState::generation)
-        .filter(generation -> !generation.isBefore(obeyed))
-        .map(generation -> confirmation(status, generation));
+        .filter(state -> !state.generation().isBefore(obeyed))
+        .map(state ->
+            confirmation(status, state.generation())
+                .setStanding(NodeStatusMapper.standing(state, key.node(), primary(state)))
+                .build());
   }
 
-  private static ReportsReceived confirmation(LogStatus status, RecoveryGeneration generation) {
+  private Optional<AgentReport> primary(ClusterState state) {
+    return state
+        .primary()
+        .map(node -> newest(new Key(state.id(), node)))
+        .flatMap(AgentStream::latest);
+  }
+
+  private static ReportsReceived.Builder confirmation(
+      LogStatus status, RecoveryGeneration generation) {
     ReportsReceived.Builder heard = ReportsReceived.newBuilder();
     if (status.hasCommittedMembers()) {
       heard
@@ -258,7 +269,7 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
           .setGeneration(generation.number())
           .setDraw(generation.draw());
     }
-    return heard.build();
+    return heard;
   }
 
   /** Takes a report, or rejects the agent that sent it. */

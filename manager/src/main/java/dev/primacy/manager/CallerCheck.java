@@ -7,6 +7,7 @@ import dev.primacy.api.v1.AgentServiceGrpc;
 import dev.primacy.api.v1.HandoverServiceGrpc;
 import dev.primacy.api.v1.ManagerServiceGrpc;
 import dev.primacy.api.v1.OperatorServiceGrpc;
+import dev.primacy.api.v1.PoolerServiceGrpc;
 import dev.primacy.api.v1.RecoveryServiceGrpc;
 import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.tls.CertificateHolder;
@@ -49,6 +50,8 @@ final class CallerCheck implements ServerInterceptor {
           EnumSet.of(CertificateRole.OPERATOR),
           RecoveryServiceGrpc.SERVICE_NAME,
           EnumSet.of(CertificateRole.OPERATOR),
+          PoolerServiceGrpc.SERVICE_NAME,
+          EnumSet.of(CertificateRole.CLIENT),
           TopologyServiceGrpc.SERVICE_NAME,
           EnumSet.allOf(CertificateRole.class),
           "grpc.health.v1.Health",

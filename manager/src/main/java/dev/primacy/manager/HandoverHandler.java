@@ -7,6 +7,7 @@ import dev.primacy.api.v1.HandoverServiceGrpc;
 import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.core.cluster.Switchover;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Function;
@@ -44,7 +45,7 @@ final class HandoverHandler extends HandoverServiceGrpc.HandoverServiceImplBase 
             SwitchoverRequest.newBuilder()
                 .setCluster(request.getCluster())
                 .setFrom(request.getNode())
-                .setRequestedBy("the shutdown of " + request.getNode())
+                .setRequestedBy(Switchover.BY_SHUTDOWN + request.getNode())
                 .build());
     return HandOverResponse.newBuilder()
         .addAllHindrances(

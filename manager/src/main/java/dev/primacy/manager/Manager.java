@@ -1,6 +1,7 @@
 package dev.primacy.manager;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterId;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.time.Clock;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** A running manager, with its log, control loop, services and HTTP pages. */
 public final class Manager implements AutoCloseable {
@@ -28,6 +30,7 @@ public final class Manager implements AutoCloseable {
   private final ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> log;
   private final TopologyPublisher topology;
   private final ControlLoop loop;
+  private final PoolerStreams poolers;
   private final HighWaterMarkFile marks;
   private final OrderRecorder orders;
   private final Server server;
@@ -44,7 +47,12 @@ public final class Manager implements AutoCloseable {
    */
   public record End(String reason, boolean startsAgain) {}
 
-  private Manager(ManagerSettings settings, PeerManagers peers, JoinedGroup member, Runnable onTurn)
+  private Manager(
+      ManagerSettings settings,
+      PeerManagers peers,
+      JoinedGroup member,
+      Runnable onTurn,
+      Function<StatusResponse, List<String>> problems)
       throws IOException {
     this.peers = peers;
     peers.follow(member);
@@ -67,10 +75,11 @@ public final class Manager implements AutoCloseable {
             snapshot -> published(snapshot, operations),
             this::fail,
             onTurn);
+    poolers = new PoolerStreams(loop::snapshots, log::status, this::post);
     OperatorQuestions questions =
         new OperatorQuestions(settings, log, loop::snapshots, peers, agents);
     OperatorRequestHandler operators =
-        new OperatorRequestHandler(settings, log, questions, peers, agents, audit);
+        new OperatorRequestHandler(settings, log, questions, peers, agents, poolers, audit);
     orders = new OrderRecorder(operators::recordOrder);
     RecoveryService recoveries =
         new RecoveryService(
@@ -90,11 +99,13 @@ public final class Manager implements AutoCloseable {
                 operators,
                 recoveries,
                 peerService,
+                poolers,
                 topology));
     metrics.gauges(
         new ManagerGauges(log::status, loop::snapshots, Manager::now)
             .andThen(page -> tellCertificate(page, settings)));
     http = ManagerPages.serve(settings.self().http(), settings.tls(), log::status, metrics);
+    http.createContext("/", new StatusPage(questions, problems));
     placement = new LeadershipMover(settings.id(), log, loop::snapshots, Manager::now);
     membership =
         new MembershipWatch(member, peers, reason -> ended.complete(new End(reason, true)));
@@ -106,13 +117,17 @@ public final class Manager implements AutoCloseable {
    *
    * @param onTurn called several times a second while the manager serves, even if it only waits for
    *     a group
+   * @param problems says in words what is wrong, for the status page
    * @throws IOException if a port or the directory cannot be used, with the reason and the fix
    */
-  public static Manager start(ManagerSettings settings, Runnable onTurn) throws IOException {
+  public static Manager start(
+      ManagerSettings settings, Runnable onTurn, Function<StatusResponse, List<String>> problems)
+      throws IOException {
     PeerManagers peers = new PeerManagers(settings);
     try {
       Manager manager =
-          new Manager(settings, peers, GroupJoiner.await(settings, peers, onTurn), onTurn);
+          new Manager(
+              settings, peers, GroupJoiner.await(settings, peers, onTurn), onTurn, problems);
       manager.run();
       return manager;
     } catch (IOException | RuntimeException e) {
@@ -151,6 +166,7 @@ public final class Manager implements AutoCloseable {
   }
 
   private void published(ControlLoop.Snapshot snapshot, OperationCounts operations) {
+    poolers.published(snapshot);
     topology.published(snapshot);
     operations.look(snapshot.view().state());
   }

@@ -39,6 +39,7 @@ import dev.primacy.wire.OperationMapper;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.time.Clock;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -58,6 +59,7 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
   private final OperatorQuestions questions;
   private final PeerManagers peers;
   private final AgentStreams agents;
+  private final PoolerStreams poolers;
   private final Clock audit;
 
   OperatorRequestHandler(
@@ -66,12 +68,14 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
       OperatorQuestions questions,
       PeerManagers peers,
       AgentStreams agents,
+      PoolerStreams poolers,
       Clock audit) {
     this.settings = settings;
     this.log = log;
     this.questions = questions;
     this.peers = peers;
     this.agents = agents;
+    this.poolers = poolers;
     this.audit = audit;
   }
 
@@ -114,7 +118,10 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
   /** Orders a switchover, if this manager leads. */
   SwitchoverResponse switchoverHere(SwitchoverRequest request) {
     questions.snapshot(request.getCluster());
-    return SwitchoverHandler.asking(agents, orders()).order(request);
+    return SwitchoverHandler.asking(agents, orders()).order(request).toBuilder()
+        .addAllWarnings(
+            request.getDryRun() ? poolers.warnings(new ClusterId(request.getCluster())) : List.of())
+        .build();
   }
 
   @Override
@@ -200,6 +207,7 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
   /** Forgets a node, if this manager leads. */
   RemoveNodeResponse removeHere(RemoveNodeRequest request) {
     questions.snapshot(request.getCluster());
+    requireNewestLevel();
     return new RemoveNodeHandler(orders()).order(request);
   }
 
@@ -213,7 +221,29 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
   }
 
   void recordOrderHere(OrderRecord order) {
+    requireNewestLevel();
     record(new Entry(new Entry.Change.RecordOrder(OperationMapper.order(order)), audit.millis()));
+  }
+
+  /**
+   * A manager stops at an entry that it does not know, so new kinds wait until all are upgraded.
+   */
+  private void requireNewestLevel() {
+    if (log.state().featureLevel() < AllClusters.NEWEST_LEVEL) {
+      peers
+          .ping()
+          .forEach((manager, answer) -> {
+            if (answer.filter(a -> a.getFeatureLevel() >= AllClusters.NEWEST_LEVEL).isEmpty()) {
+              throw Refusal.of(
+                      Reason.NOT_READY,
+                      "nothing was changed: first start %s with this version of Primacy"
+                          .formatted(manager))
+                  .toException();
+            }
+          });
+      record(
+          new Entry(new Entry.Change.RaiseFeatureLevel(AllClusters.NEWEST_LEVEL), audit.millis()));
+    }
   }
 
   private OperatorOrderWriter orders() {

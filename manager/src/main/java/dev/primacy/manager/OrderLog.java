@@ -4,6 +4,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.primacy.api.MessageTree;
 import dev.primacy.api.v1.FailoverResponse;
+import dev.primacy.api.v1.HandOverRequest;
 import dev.primacy.api.v1.HandoverServiceGrpc;
 import dev.primacy.api.v1.OperatorServiceGrpc;
 import dev.primacy.api.v1.OrderRecord;
@@ -94,7 +95,11 @@ final class OrderLog implements ServerInterceptor {
 
     void received(Message request) {
       Map<String, Object> fields = MessageTree.of(request);
-      isForHistory = !fields.getOrDefault("dry_run", false).equals(true);
+      // An agent repeats its request ten times a second, and its switchover is in the history
+      // anyway.
+      isForHistory =
+          !(request instanceof HandOverRequest)
+              && !fields.getOrDefault("dry_run", false).equals(true);
       order.setCluster(brief(fields.getOrDefault("cluster", "").toString()));
       order.setOrder(brief(getMethodDescriptor().getBareMethodName() + arguments(request)));
       LOG.info("cluster={} {} orders {}", order.getCluster(), order.getBy(), order.getOrder());

@@ -12,6 +12,7 @@ import dev.primacy.api.v1.PingResponse;
 import dev.primacy.api.v1.ShareProbesRequest;
 import dev.primacy.api.v1.ShareProbesResponse;
 import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.Names;
@@ -65,6 +66,7 @@ final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase {
             .setLeading(log.role() == LogStatus.Role.LEADER)
             .setApplied(log.applied())
             .setVersion(BuildVersion.TEXT)
+            .setFeatureLevel(AllClusters.NEWEST_LEVEL)
             .setGroup(membership.group().toString())
             .addAllFounders(membership.founders())
             .addAllFounding(configured);

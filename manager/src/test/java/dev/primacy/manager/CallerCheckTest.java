@@ -8,6 +8,7 @@ import dev.primacy.api.v1.AgentServiceGrpc;
 import dev.primacy.api.v1.HandoverServiceGrpc;
 import dev.primacy.api.v1.ManagerServiceGrpc;
 import dev.primacy.api.v1.OperatorServiceGrpc;
+import dev.primacy.api.v1.PoolerServiceGrpc;
 import dev.primacy.api.v1.RecoveryServiceGrpc;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
@@ -63,6 +64,7 @@ class CallerCheckTest {
           new AgentServiceGrpc.AgentServiceImplBase() {},
           new HandoverServiceGrpc.HandoverServiceImplBase() {},
           new ManagerServiceGrpc.ManagerServiceImplBase() {},
+          new PoolerServiceGrpc.PoolerServiceImplBase() {},
           new OperatorServiceGrpc.OperatorServiceImplBase() {
             @Override
             public void switchover(

@@ -15,6 +15,7 @@ import dev.primacy.core.cluster.Verdict;
 import dev.primacy.core.decision.ClusterView;
 import dev.primacy.core.decision.LeaderPlacement;
 import dev.primacy.core.decision.ManagerSafetyRuleSwitches;
+import dev.primacy.core.decision.PoolerPause;
 import dev.primacy.core.observation.VerdictWithEvidence;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.manager.ControlLoop.Snapshot;
@@ -153,6 +154,7 @@ final class LeadershipMoverTest {
             new TreeMap<>(),
             new TreeMap<>(),
             List.of(),
+            PoolerPause.NO_POOLERS,
             ManagerSafetyRuleSwitches.ALL);
     SortedMap<ClusterId, Snapshot> snapshots = new TreeMap<>();
     snapshots.put(ORDERS, new Snapshot(view, Optional.empty()));

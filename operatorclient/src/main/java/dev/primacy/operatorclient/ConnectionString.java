@@ -4,6 +4,8 @@ import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.core.cluster.Address;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -51,6 +53,40 @@ public record ConnectionString(
         + word("user", user)
         + word("password", password)
         + REST;
+  }
+
+  /** Returns a URL for the PostgreSQL JDBC driver. */
+  public String jdbc() {
+    return "jdbc:postgresql://%s/%s?targetServerType=primary&connectTimeout=2&hostRecheckSeconds=1"
+            .formatted(hosts(","), escaped(database))
+        + login();
+  }
+
+  /** Returns a URI for libpq, and for Go's pgx. */
+  public String uri() {
+    return "postgresql://%s/%s?%s"
+            .formatted(hosts(","), escaped(database), REST.strip().replace(' ', '&'))
+        + login();
+  }
+
+  /** Returns a URL for SQLAlchemy, which takes several hosts only as parameters. */
+  public String sqlAlchemy() {
+    return "postgresql+psycopg2:///%s?host=%s%s"
+            .formatted(escaped(database), hosts("&host="), REST.replace(' ', '&'))
+        + login();
+  }
+
+  private String hosts(String separator) {
+    return String.join(separator, addresses.stream().map(Address::toString).toList());
+  }
+
+  private String login() {
+    return (user.isEmpty() ? "" : "&user=" + escaped(user))
+        + (password.isEmpty() ? "" : "&password=" + escaped(password));
+  }
+
+  private static String escaped(String text) {
+    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
   private static String word(String key, String value) {

@@ -1,7 +1,9 @@
 package dev.primacy.wire;
 
+import dev.primacy.api.v1.NodeStanding;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Role;
+import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.NodeId;
@@ -219,5 +221,30 @@ public final class NodeStatusMapper {
         ? Optional.empty()
         : node.grant()
             .flatMap(a -> view.runningPrimary().flatMap(p -> p.walsender(a.applicationName())));
+  }
+
+  /** Returns what an agent needs for the health checks of load balancers. */
+  public static NodeStanding standing(
+      ClusterState state, NodeId node, Optional<AgentReport> ofPrimary) {
+    NodeStanding.Builder standing =
+        NodeStanding.newBuilder()
+            .setEpoch(state.epoch().number())
+            .setConfirmedPrimary(
+                state
+                    .confirmed()
+                    .filter(r -> r.epoch().equals(state.epoch()) && r.primary().equals(node))
+                    .isPresent())
+            .setSyncStandby(
+                state.reign().filter(r -> r.newestRule().rule().names(node)).isPresent());
+    if (ofPrimary.isPresent()
+        && ofPrimary.get().server() instanceof ObservedServer.Primary primary) {
+      state
+          .nodes()
+          .grantOf(node)
+          .flatMap(grant -> primary.walsender(grant.applicationName()))
+          .ifPresent(w ->
+              standing.setWriteLagBytes(Math.max(0, primary.flushed().bytesSince(w.written()))));
+    }
+    return standing.build();
   }
 }

@@ -48,6 +48,10 @@ final class AgentSection {
     Path stateDir = section.required("state_dir", SettingType.PATH);
     Address http = section.optional("http", SettingType.ADDRESS, DEFAULT_HTTP);
     network.requireBindable(http, section.place("http"), section.key("http"));
+    Optional<Address> health =
+        section.has("health")
+            ? Optional.of(section.required("health", SettingType.ADDRESS))
+            : Optional.empty();
     PostgresSection.Server server =
         new PostgresSection(section.requiredSection("postgres"), role, findings).read(stateDir);
     checkApart(stateDir, server.config().dataDir());
@@ -55,7 +59,7 @@ final class AgentSection {
     section.reportUnknown();
     Optional<TlsFiles> tls =
         network.certificate(new CertificateHolder(CertificateRole.AGENT, cluster + "/" + node));
-    return new AgentSettings(cluster, node, managers, http, server.config(), settings, tls);
+    return new AgentSettings(cluster, node, managers, http, health, server.config(), settings, tls);
   }
 
   /** A clone replaces the whole data directory, but the agent's promises must survive that. */

@@ -28,6 +28,10 @@ public final class CheckText {
     return text;
   }
 
+  public List<String> problems() {
+    return List.copyOf(problems);
+  }
+
   public boolean hasProblems() {
     return !problems.isEmpty();
   }

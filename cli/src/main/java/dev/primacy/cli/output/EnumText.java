@@ -124,6 +124,8 @@ final class EnumText {
       case NO_ACTION_REASON_PRIMARY_OVERLOADED ->
           "no failover: the primary does not answer its agent in time, but it answers others; check"
               + " its load";
+      case NO_ACTION_REASON_WAITING_FOR_POOLERS ->
+          "the poolers let open transactions end before the primary stops";
       case NO_ACTION_REASON_WAITING_FOR_CHECKPOINT ->
           "the primary writes a checkpoint before it stops";
       case NO_ACTION_REASON_WAITING_FOR_PRIMARY_TO_STOP -> "the old primary is being stopped";

@@ -36,6 +36,9 @@ public final class OperationProblemText {
       case OPERATION_PROBLEM_KIND_TARGET_BEHIND ->
           "%s still had %d bytes to replay".formatted(target, problem.getBytes());
       case OPERATION_PROBLEM_KIND_RULE_CHANGING -> "the durability rule was being changed";
+      case OPERATION_PROBLEM_KIND_POOLER_NOT_PAUSED ->
+          "a pooler could not pause in time; end the long transactions on %s, and try again"
+              .formatted(primary);
       case OPERATION_PROBLEM_KIND_CHECKPOINT_TOO_SLOW ->
           "the checkpoint on %s took too long".formatted(primary);
       case OPERATION_PROBLEM_KIND_PRIMARY_AGENT_SILENT -> silent(primary);

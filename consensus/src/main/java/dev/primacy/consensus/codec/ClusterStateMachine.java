@@ -7,6 +7,7 @@ import dev.primacy.consensus.UnreadableException;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.Entry.Change;
+import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.log.v1.CommandProto;
 import dev.primacy.log.v1.StateProto;
 
@@ -16,9 +17,6 @@ import dev.primacy.log.v1.StateProto;
  */
 public final class ClusterStateMachine
     implements ReplicatedStateMachine<Entry, AllClusters, AllClusters.Outcome> {
-
-  /** Raise this with each kind of entry or field that older builds do not know. */
-  private static final int LEVEL = 1;
 
   @Override
   public AllClusters initial() {
@@ -34,17 +32,15 @@ public final class ClusterStateMachine
 
   @Override
   public int level() {
-    return LEVEL;
+    return AllClusters.NEWEST_LEVEL;
   }
 
   @Override
   public int levelOf(Entry entry) {
     return switch (entry.change()) {
-      case Change.CreateCluster _,
-          Change.InCluster _,
-          Change.RecoverCluster _,
-          Change.RecordOrder _ ->
-          LEVEL;
+      case Change.CreateCluster _, Change.RecoverCluster _ -> 1;
+      case Change.InCluster in -> in.command() instanceof ReplicatedCommand.RemoveNode ? 2 : 1;
+      case Change.RecordOrder _ -> 2;
       // A build that does not know this level must stop here, because entries of that level may
       // follow.
       case Change.RaiseFeatureLevel(int level) -> level;

@@ -20,6 +20,9 @@ import java.util.TreeMap;
 public record AllClusters(
     SortedMap<ClusterId, ClusterState> byId, int featureLevel, List<RecordedOrder> orders) {
 
+  /** The level of this build. Raise it with each kind of entry that older builds do not know. */
+  public static final int NEWEST_LEVEL = 2;
+
   static final int ORDERS_KEPT = 1000;
 
   public static final AllClusters NONE =

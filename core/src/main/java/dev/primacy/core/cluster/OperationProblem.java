@@ -28,6 +28,7 @@ public record OperationProblem(
     TARGET_BEHIND,
     RULE_CHANGING,
     CHECKPOINT_TOO_SLOW,
+    POOLER_NOT_PAUSED,
 
     // The switchover went wrong after the old primary was told to stop.
     PRIMARY_AGENT_SILENT,

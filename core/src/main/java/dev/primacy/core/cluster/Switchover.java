@@ -8,9 +8,17 @@ package dev.primacy.core.cluster;
  */
 public record Switchover(NodeId from, NodeId to, String requestedBy) {
 
+  /** How {@code requestedBy} begins if the primary's own agent asks. The node's name follows. */
+  public static final String BY_SHUTDOWN = "the shutdown of ";
+
   public Switchover {
     if (from.equals(to)) {
       throw new IllegalArgumentException("from " + from + " to itself");
     }
+  }
+
+  /** Whether the primary's host shuts down. Then its transactions end anyway. */
+  public boolean isForShutdown() {
+    return requestedBy.equals(BY_SHUTDOWN + from);
   }
 }

@@ -122,6 +122,7 @@ public final class Controller {
       case Unproven(var of) -> proof.unproven(of);
       case ProposalEnded _ -> proposing = false;
       case ManagersCounted(int managers) -> watch.managers(managers);
+      case ControllerInput.PoolersChanged(var pause) -> watch.poolers(pause);
       case Tick _ -> {}
     }
     return next(now);

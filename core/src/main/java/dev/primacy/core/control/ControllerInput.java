@@ -2,6 +2,7 @@ package dev.primacy.core.control;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.decision.PoolerPause;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.observation.ProbeResult;
 
@@ -51,4 +52,7 @@ public sealed interface ControllerInput {
   record ManagersCounted(int managers) implements ControllerInput {}
 
   record Tick() implements ControllerInput {}
+
+  /** The poolers of the cluster have come, gone, paused or resumed. */
+  record PoolersChanged(PoolerPause pause) implements ControllerInput {}
 }

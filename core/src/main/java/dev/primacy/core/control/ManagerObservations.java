@@ -18,6 +18,7 @@ import dev.primacy.core.cluster.SyncStandbyGrant;
 import dev.primacy.core.cluster.Verdict;
 import dev.primacy.core.decision.ClusterView;
 import dev.primacy.core.decision.ManagerSafetyRuleSwitches;
+import dev.primacy.core.decision.PoolerPause;
 import dev.primacy.core.decision.UnacknowledgedWal;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
@@ -55,6 +56,7 @@ final class ManagerObservations {
   private final AcknowledgedPositions claims = new AcknowledgedPositions();
 
   private int managers;
+  private PoolerPause poolers = PoolerPause.NO_POOLERS;
   private Optional<MonoTime> shortSince = Optional.empty();
   private Optional<UnacknowledgedWal> unacknowledged = Optional.empty();
   private Optional<MonoTime> suspectedSince = Optional.empty();
@@ -72,6 +74,10 @@ final class ManagerObservations {
     this.managers = managers;
     this.rules = rules;
     this.detectorRules = detectorRules;
+  }
+
+  void poolers(PoolerPause pause) {
+    poolers = pause;
   }
 
   void managers(int present) {
@@ -201,6 +207,7 @@ final class ManagerObservations {
         leaseEnds,
         claims.furthest(),
         marks.list(),
+        poolers,
         rules);
   }
 

@@ -61,6 +61,7 @@ public record ClusterView(
     SortedMap<NodeId, MonoTime> leaseEnds,
     SortedMap<SyncStandbyGrant, Position> acknowledged,
     List<PhaseTime> phaseTimes,
+    PoolerPause poolers,
     ManagerSafetyRuleSwitches rules) {
 
   public ClusterView {

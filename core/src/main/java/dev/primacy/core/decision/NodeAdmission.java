@@ -22,7 +22,9 @@ import dev.primacy.core.cluster.ReplicatedCommand.Register;
 import dev.primacy.core.cluster.ReplicatedCommand.UpdateSettings;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
+import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.Goal;
 import dev.primacy.core.node.ObservedServer;
 import java.time.Duration;
 import java.util.Comparator;
@@ -76,16 +78,7 @@ final class NodeAdmission {
       Optional<Node> node = view.state().nodes().find(id);
       long birth = report.get().memory().birth();
       if (node.filter(n -> n.enrolled() > birth).isEmpty()) {
-        // The cluster's record was recovered without this node, so the origin of its data is
-        // unknown.
-        boolean outdated =
-            node.isEmpty()
-                && report
-                    .get()
-                    .memory()
-                    .accepted()
-                    .generation()
-                    .isBefore(view.state().generation());
+        boolean outdated = node.isEmpty() && hasUnknownData(view, report.get().memory());
         return Optional.of(new Register(id, report.get().settings(), outdated));
       }
       if (!node.get().settings().equals(report.get().settings())) {
@@ -93,6 +86,17 @@ final class NodeAdmission {
       }
     }
     return Optional.empty();
+  }
+
+  /**
+   * Whether the origin of a newcomer's data is unknown. Either the cluster's record was recovered
+   * without this node, or the node was removed while it still had to replace its data.
+   */
+  private static boolean hasUnknownData(ClusterView view, AgentMemory memory) {
+    return memory.accepted().generation().isBefore(view.state().generation())
+        || (memory.goal() instanceof Goal.Rebuild goal
+            && goal.cloneOnly()
+            && memory.rebuilt() < goal.order());
   }
 
   /** Creates the first primary on the node that registered first with an empty data directory. */

@@ -47,12 +47,24 @@ final class SwitchoverSteps {
     boolean written =
         view.runningPrimary().filter(p -> p.checkpointed() >= move.index()).isPresent();
     if (written) {
-      return new Commit(new ReplicatedCommand.StopPrimary(view.nextEpoch()));
+      return awaitPoolers(view, move);
     }
     return lasts(view, FOR_CHECKPOINT)
         ? new Commit(
             new ReplicatedCommand.CancelSwitchover(OperationProblem.of(Kind.CHECKPOINT_TOO_SLOW)))
         : new Hold(NoActionReason.WAITING_FOR_CHECKPOINT);
+  }
+
+  /** The poolers pause last, so that their clients do not wait for the checkpoint. */
+  private static Decision awaitPoolers(ClusterView view, PreparingSwitchover move) {
+    boolean failed = view.poolers().anyFailedFor() == move.index();
+    if (view.poolers().allPausedFor() >= move.index() || (failed && move.order().isForShutdown())) {
+      return new Commit(new ReplicatedCommand.StopPrimary(view.nextEpoch()));
+    }
+    return failed || lasts(view, FOR_CHECKPOINT + FOR_STOP)
+        ? new Commit(
+            new ReplicatedCommand.CancelSwitchover(OperationProblem.of(Kind.POOLER_NOT_PAUSED)))
+        : new Hold(NoActionReason.WAITING_FOR_POOLERS);
   }
 
   static Decision awaitStop(ClusterView view, StoppingPrimary move) {

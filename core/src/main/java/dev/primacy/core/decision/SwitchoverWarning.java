@@ -22,7 +22,8 @@ public record SwitchoverWarning(Kind kind, String found) {
     PREPARED_TRANSACTIONS,
     BACKUP_RUNNING,
     COLLATIONS_DIFFER,
-    SLOTS_LOST
+    SLOTS_LOST,
+    POOLER
   }
 
   /** How many finished WAL files a healthy archiver may still have to archive. */

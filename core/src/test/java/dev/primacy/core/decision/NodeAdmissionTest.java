@@ -14,8 +14,10 @@ import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.node.Goal;
 import dev.primacy.core.node.ObservedServer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -28,6 +30,22 @@ final class NodeAdmissionTest {
   @MethodSource
   void registers(String why, ClusterBuilder cluster, String expected) {
     assertThat(said(cluster)).as(why).isEqualTo(expected);
+  }
+
+  @Test
+  void aRemovedNodeThatStillHadToBeClonedComesBackAsOutdated() {
+    ClusterBuilder cluster =
+        trio()
+            .withStranger("d", aStandby().build())
+            .memory("d", m -> m.goal(new Goal.Rebuild(7, "a:5432", 3, true)));
+    assertThat(NodeAdmission.decide(cluster.view()).toString()).contains("outdated=true");
+  }
+
+  @Test
+  void onlyANodeForWhichNoCommitMayWaitIsRemovable() {
+    assertThat(trio().state().isRemovable(new NodeId("a"))).isFalse();
+    assertThat(trio().pendingRule(1, "b").state().isRemovable(new NodeId("c"))).isFalse();
+    assertThat(trio().pendingRule(1, "b").activate().state().isRemovable(new NodeId("c"))).isTrue();
   }
 
   static Stream<Arguments> registers() {

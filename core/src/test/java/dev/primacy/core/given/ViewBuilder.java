@@ -10,6 +10,7 @@ import dev.primacy.core.cluster.SyncStandbyGrant;
 import dev.primacy.core.cluster.Verdict;
 import dev.primacy.core.decision.ClusterView;
 import dev.primacy.core.decision.ManagerSafetyRuleSwitches;
+import dev.primacy.core.decision.PoolerPause;
 import dev.primacy.core.decision.UnacknowledgedWal;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.ProbeResult.Answer;
@@ -161,6 +162,7 @@ public final class ViewBuilder {
         leaseEnds,
         acknowledged,
         List.of(),
+        PoolerPause.NO_POOLERS,
         rules);
   }
 }

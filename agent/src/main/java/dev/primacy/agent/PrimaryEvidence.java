@@ -1,0 +1,81 @@
+package dev.primacy.agent;
+
+import dev.primacy.api.v1.NodeStanding;
+import dev.primacy.core.cluster.Epoch;
+import dev.primacy.monitor.AcknowledgedCommitProbe;
+import dev.primacy.postgres.LocalServerSettings;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Finds out whether this node is still the primary, for a health check. An agent that is cut off
+ * does not learn that it was replaced. So only evidence from after the question counts.
+ *
+ * <p>The evidence is a commit that the standbys acknowledge. If commits are slow, a manager's
+ * confirmation counts too: a load balancer must not cut off a primary that is only busy.
+ */
+final class PrimaryEvidence implements AutoCloseable {
+
+  private static final Duration FOR_COMMIT = Duration.ofMillis(500);
+  // Each manager confirms about once a second.
+  private static final Duration IN_ALL = Duration.ofSeconds(2);
+
+  private final AcknowledgedCommitProbe probe;
+
+  // Guarded by this.
+  private long committedAt = System.nanoTime();
+  private long confirmedAt = committedAt;
+  private NodeStanding standing = NodeStanding.getDefaultInstance();
+
+  PrimaryEvidence(LocalServerSettings postgres) {
+    probe = new AcknowledgedCommitProbe(postgres, this::committed);
+  }
+
+  private synchronized void committed(long begun) {
+    committedAt = begun;
+    notifyAll();
+  }
+
+  /** Takes a manager's confirmation, unless another manager has told of a newer epoch. */
+  synchronized void confirmed(NodeStanding told) {
+    if (told.getEpoch() >= standing.getEpoch() || standing().isEmpty()) {
+      standing = told;
+      confirmedAt = System.nanoTime();
+      notifyAll();
+    }
+  }
+
+  /** Returns what the managers said last; empty if they are silent. */
+  synchronized Optional<NodeStanding> standing() {
+    return Optional.of(standing)
+        .filter(s -> s.getEpoch() > 0 && System.nanoTime() - confirmedAt < 2 * IN_ALL.toNanos());
+  }
+
+  /** Waits for evidence that the primary of this epoch was not replaced. */
+  synchronized boolean isCurrent(Epoch epoch) {
+    long asked = System.nanoTime();
+    probe.request();
+    try {
+      for (long left = IN_ALL.toNanos();
+          left > 0;
+          left = asked + IN_ALL.toNanos() - System.nanoTime()) {
+        if (committedAt - asked >= 0) {
+          return true;
+        }
+        if (confirmedAt - asked >= FOR_COMMIT.toNanos()) {
+          return standing.getConfirmedPrimary() && standing.getEpoch() == epoch.number();
+        }
+        TimeUnit.NANOSECONDS.timedWait(this, left);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return false;
+  }
+
+  @Override
+  public void close() {
+    probe.close();
+  }
+}

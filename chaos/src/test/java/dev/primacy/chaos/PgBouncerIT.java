@@ -1,0 +1,246 @@
+package dev.primacy.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.primacy.api.v1.OperationProblemKind;
+import dev.primacy.api.v1.OperationRecord;
+import dev.primacy.api.v1.Outcome;
+import dev.primacy.localcluster.FrozenProcesses;
+import dev.primacy.localcluster.LocalCluster;
+import dev.primacy.localcluster.ProgramRunner;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Clients work through a stock PgBouncer while the primary changes. {@code -Dswitchovers=200} makes
+ * the first test longer.
+ */
+class PgBouncerIT {
+
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.of(3);
+
+  private static final Pattern PAUSE = Pattern.compile("clients continue after (\\d+) ms");
+
+  private final LocalCluster cluster = CLUSTER.cluster();
+  private final Path directory = cluster.plan().directory();
+  private final Deque<AutoCloseable> started = new ArrayDeque<>();
+  private int port;
+  private OtherProgram bouncer;
+  private Run.Started adapter;
+
+  @BeforeEach
+  void startPgBouncerAndItsAdapter() throws IOException, SQLException {
+    cluster.awaitManagers(RealCluster.WELL_AGAIN);
+    var _ = CLUSTER.awaitSteady();
+    port = OtherProgram.freePort();
+    Files.writeString(
+        directory.resolve("users"),
+        "\"app\" \"%s\"%n".formatted(cluster.connectionString().password()));
+    Files.writeString(
+        directory.resolve("orders.ini"),
+        "shop = dbname=app\nmy-blog = dbname=app\nsessions = dbname=app pool_mode=session\n");
+    Files.writeString(
+        directory.resolve("pgbouncer.ini"),
+        OtherProgram.documented("ini").replace("/etc/pgbouncer/primacy", directory.toString())
+            + """
+            listen_addr = 127.0.0.1
+            listen_port = %d
+            unix_socket_dir = %s
+            auth_type = plain
+            auth_file = users
+            ignore_startup_parameters = extra_float_digits
+            """
+                .formatted(port, directory));
+    bouncer = startBouncer();
+    adapter = startAdapter();
+    await().atMost(RealCluster.SOON).until(() -> said().contains("clients continue"));
+    try (Connection client = connect("shop")) {
+      execute(client, "create table if not exists pooled (id int)");
+    }
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    for (AutoCloseable program : started.reversed()) {
+      program.close();
+    }
+  }
+
+  @Test
+  void switchoversCauseNoErrorAtAnyClient() throws IOException {
+    Files.writeString(
+        directory.resolve("load.sql"),
+        "begin;\ninsert into pooled values (:client_id);\n\\sleep 10 ms\ncommit;\n");
+    List<OtherProgram> loads = List.of(pgbench("shop"), pgbench("my-blog"));
+    int switchovers = Integer.getInteger("switchovers", 4);
+    for (int i = 0; i < switchovers; i++) {
+      assertThat(switchOver().getOutcome()).as(this::said).isEqualTo(Outcome.OUTCOME_CONFIRMED);
+      var _ = CLUSTER.awaitSteady();
+    }
+    for (OtherProgram load : loads) {
+      // pgbench takes this signal for the end of its time.
+      ProgramRunner.require(List.of("kill", "-ALRM", "" + load.process().pid()), "");
+      assertThat(load.awaitSuccess())
+          .doesNotContain("error", "aborted")
+          .containsPattern("actually processed: [1-9]");
+    }
+    List<Long> pauses =
+        PAUSE
+            .matcher(said())
+            .results()
+            .skip(1)
+            .map(m -> Long.parseLong(m.group(1)))
+            .sorted()
+            .toList();
+    assertThat(pauses).hasSize(switchovers);
+    System.out.printf(
+        "%d switchovers without an error; pause: median %d ms, longest %d ms%n",
+        switchovers, pauses.get(switchovers / 2), pauses.getLast());
+  }
+
+  @Test
+  void aLongTransactionCancelsTheSwitchoverButASessionIsAnnouncedAndCut() throws SQLException {
+    try (Connection slow = connect("shop");
+        Connection session = connect("sessions")) {
+      write(session);
+      execute(slow, "begin");
+      assertThat(switchOver().getProblem().getKind())
+          .isEqualTo(OperationProblemKind.OPERATION_PROBLEM_KIND_POOLER_NOT_PAUSED);
+      execute(slow, "commit");
+      write(session);
+
+      assertThat(cluster.wouldSwitchover(CLUSTER.ground().standby(_ -> true)).getWarningsList())
+          .anyMatch(warning -> warning.getFound().contains("sessions is in session mode"));
+      assertThat(switchOver().getOutcome()).isEqualTo(Outcome.OUTCOME_CONFIRMED);
+      write(slow);
+      assertThatThrownBy(() -> write(session)).isInstanceOf(SQLException.class);
+    }
+  }
+
+  @Test
+  void aFailoverEndsWhatWaitsForTheOldPrimaryAlsoAfterARestartOfPgBouncer()
+      throws IOException, SQLException {
+    bouncer.close();
+    bouncer = startBouncer();
+    try (Connection clinging = connect("shop")) {
+      execute(clinging, "begin");
+      try (FrozenProcesses _ = cluster.freezeHost(cluster.primary())) {
+        assertThatThrownBy(() -> write(clinging)).hasMessageContaining("database removed");
+        try (Connection next = connect("shop")) {
+          write(next);
+        }
+      }
+    }
+  }
+
+  @Test
+  void aMistakeInTheFileCancelsTheSwitchoverAndHoldsNobody() throws IOException, SQLException {
+    try (Connection client = connect("shop")) {
+      Files.writeString(directory.resolve("orders.ini"), "* =\n", StandardOpenOption.APPEND);
+      assertThat(switchOver().getOutcome()).isEqualTo(Outcome.OUTCOME_ABORTED);
+      write(client);
+      assertThat(said()).contains("orders.ini:4");
+    }
+  }
+
+  @Test
+  void noClientStaysPausedIfTheAdapterAndAllManagersEnd() throws SQLException {
+    try (Connection slow = connect("shop")) {
+      execute(slow, "begin");
+      cluster.switchover(CLUSTER.ground().standby(_ -> true));
+      bouncer.awaitOutput("PAUSE 'shop'");
+      ClusterUnderTest.Cure managers =
+          CLUSTER
+              .ground()
+              .killManagers(cluster.plan().managers().stream().map(m -> m.id()).toList());
+      adapter.kill();
+      execute(slow, "commit");
+      adapter = startAdapter("--hold", "4");
+      write(slow);
+      managers.apply();
+    }
+  }
+
+  private OperationRecord switchOver() {
+    long last = CLUSTER.operation().getId();
+    cluster.switchover(CLUSTER.ground().standby(_ -> true));
+    return await()
+        .atMost(RealCluster.SOON)
+        .until(
+            CLUSTER::operation,
+            o -> o.getId() > last && o.getOutcome() != Outcome.OUTCOME_UNDER_WAY);
+  }
+
+  private OtherProgram startBouncer() throws IOException {
+    OtherProgram program = kept(OtherProgram.start(cluster, "pgbouncer", "pgbouncer.ini"));
+    program.awaitOutput("process up");
+    return program;
+  }
+
+  private Run.Started startAdapter(String... options) {
+    String command =
+        "pooler pgbouncer demo --socket %1$s/.s.PGSQL.%2$d --databases %1$s/orders.ini %3$s"
+            .formatted(directory, port, String.join(" ", options));
+    return kept(Run.start(cluster, command.split(" ")));
+  }
+
+  /** PgBouncer keeps named prepared statements in transaction mode by default from 1.24 on. */
+  private OtherProgram pgbench(String database) throws IOException {
+    boolean prepares =
+        Pattern.compile("PgBouncer 1\\.(2[4-9]|[3-9]\\d)").matcher(bouncer.output()).find();
+    String arguments =
+        "-n -c 3 -R 60 -T 7200 -P 1 -f load.sql -M %s -h 127.0.0.1 -p %d -U app %s"
+            .formatted(prepares ? "prepared" : "extended", port, database);
+    OtherProgram load =
+        kept(
+            OtherProgram.start(
+                cluster,
+                cluster.plan().binDir().resolve("pgbench").toString(),
+                arguments.split(" ")));
+    load.awaitOutput("progress");
+    return load;
+  }
+
+  private <T extends AutoCloseable> T kept(T program) {
+    started.add(program);
+    return program;
+  }
+
+  private String said() {
+    return String.join("\n", adapter.saidOnError());
+  }
+
+  private Connection connect(String database) throws SQLException {
+    return DriverManager.getConnection(
+        "jdbc:postgresql://127.0.0.1:%d/%s?socketTimeout=60&prepareThreshold=0"
+            .formatted(port, database),
+        "app",
+        cluster.connectionString().password());
+  }
+
+  private static void write(Connection client) throws SQLException {
+    execute(client, "insert into pooled values (0)");
+  }
+
+  private static void execute(Connection client, String sql) throws SQLException {
+    try (Statement statement = client.createStatement()) {
+      statement.execute(sql);
+    }
+  }
+}

@@ -1,0 +1,44 @@
+"""Prints the primary of a cluster whenever it changes: watch_topology.py CLUSTER MANAGER...
+
+docs/applications.md says how to generate the package primacy.v1.
+"""
+import itertools
+import os
+import sys
+import time
+
+import grpc
+from primacy.v1 import topology_pb2
+
+cluster, *managers = sys.argv[1:]
+seen = topology_pb2.TopologyPoint(cluster=cluster)
+# Without pings, a manager whose host is lost would never be noticed.
+PINGS = [("grpc.keepalive_time_ms", 2000), ("grpc.keepalive_timeout_ms", 2000), ("grpc.http2.max_pings_without_data", 0)]
+
+
+def connect(manager):
+    """For managers with TLS, ROOTS names roots.pem and CERTIFICATE names client-NAME.pem."""
+    if "CERTIFICATE" not in os.environ:
+        return grpc.insecure_channel(manager, PINGS)
+    with open(os.environ["ROOTS"], "rb") as roots, open(os.environ["CERTIFICATE"], "rb") as file:
+        own = file.read()
+        return grpc.secure_channel(manager, grpc.ssl_channel_credentials(roots.read(), own, own), PINGS)
+
+
+for manager in itertools.cycle(managers):
+    # With `seen`, a manager that is behind sends nothing older.
+    request = topology_pb2.WatchTopologyRequest(cluster=cluster, seen=[seen])
+    try:
+        with connect(manager) as channel:
+            watch = channel.unary_stream("/primacy.v1.TopologyService/Watch", response_deserializer=topology_pb2.WatchTopologyResponse.FromString)
+            for event in watch(request.SerializeToString()):
+                if event.HasField("topology"):
+                    topology = event.topology
+                    if topology.epoch > seen.epoch:
+                        print(f"epoch {topology.epoch}: {topology.primary.address}", flush=True)
+                    seen.epoch, seen.revision = topology.epoch, topology.revision
+                elif event.HasField("heartbeat") and not event.heartbeat.has_leader:
+                    break  # this manager may be cut off from the others
+    except grpc.RpcError as error:
+        print(f"{manager}: {error.details()}", file=sys.stderr)
+    time.sleep(0.1)

@@ -1,0 +1,112 @@
+// Asks the manager for its state twice a second, and shows it. Texts never become HTML.
+'use strict';
+
+const SAMPLES = 240;
+const lags = new Map();
+let answeredAt = new Date();
+
+function element(tag, className, ...children) {
+  const made = Object.assign(document.createElement(tag), {className});
+  made.append(...children.filter(Boolean));
+  return made;
+}
+
+const line = (...children) => element('p', '', ...children);
+const card = (tone, title, ...rest) => element('div', `card ${tone}`, element('b', '', title), ...rest);
+const words = name => name.replaceAll('_', ' ');
+
+function bytes(count) {
+  const power = Math.min(4, Math.floor(Math.log2(count || 1) / 10));
+  return `${(count / 1024 ** power).toFixed(power ? 1 : 0)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`;
+}
+
+// An unchanged part stays, so that a command in it can be selected and copied.
+function show(id, children) {
+  const part = document.getElementById(id);
+  const next = element('div', '', ...children);
+  if (next.innerHTML !== part.innerHTML) part.replaceChildren(...next.childNodes);
+}
+
+function lagChart(node) {
+  const samples = [...lags.get(node.name) ?? [], node.lag_bytes].slice(-SAMPLES);
+  lags.set(node.name, samples);
+  const most = Math.max(0, ...samples.filter(Number.isFinite));
+  const [chart, curve] = ['svg', 'polyline'].map(tag => document.createElementNS('http://www.w3.org/2000/svg', tag));
+  chart.setAttribute('viewBox', `${samples.length - SAMPLES} -0.1 ${SAMPLES} 1.2`);
+  chart.setAttribute('preserveAspectRatio', 'none');
+  curve.setAttribute('points', samples.flatMap((lag, x) => lag === undefined ? [] : `${x},${1 - lag / (most || 1)}`).join(' '));
+  chart.append(curve);
+  const now = node.lag_bytes === undefined ? 'unknown' : bytes(node.lag_bytes);
+  return element('div', '', chart, element('small', '', `lag ${now}, recently up to ${bytes(most)}`));
+}
+
+function nodeCard(node) {
+  const works = ['running', 'streaming'].includes(node.state) && !node.trouble;
+  return card(works ? 'good' : 'bad', `${node.name}: ${node.sync_standby ? 'synchronous ' : ''}${node.role}`,
+    line(`${words(node.state)}, ${node.address}`), node.role !== 'primary' && lagChart(node));
+}
+
+function managerCard(manager) {
+  const works = ['leader', 'follower'].includes(manager.role);
+  return card(works ? 'good' : 'bad', `${manager.id}: ${manager.role}`, line(manager.address));
+}
+
+function timeLine(times) {
+  const total = times.at(-1)?.millis || 1;
+  return times.slice(1).map((time, before) => {
+    const bar = element('div', 'bar');
+    bar.style.marginLeft = `${100 * times[before].millis / total}%`;
+    bar.style.width = `${100 * (time.millis - times[before].millis) / total}%`;
+    return element('div', 'phase', element('span', '', words(time.phase)), element('div', '', bar), element('span', '', `${time.millis} ms`));
+  });
+}
+
+function operationCard(operation) {
+  const {planned, forced, cause, choice, problem, outcome} = operation;
+  const order = planned ?? forced;
+  const kind = planned ? 'switchover' : forced ? 'forced failover' : 'failover';
+  return card({confirmed: 'good', under_way: 'busy'}[outcome] ?? 'bad', `Epoch ${operation.epoch}: ${kind}, ${words(outcome)}`,
+    line(element('small', '', new Date(operation.begun_at_millis).toLocaleString())),
+    line(order ? `Ordered by ${order.requested_by}: from ${order.from} to ${order.to}.` : `Verdict on ${cause.node}: ${words(cause.verdict)}.`),
+    problem && line(`Problem: ${words(problem.kind)}.`),
+    choice && line(`Fence: ${choice.fences.map(fence => `${fence.primary} (${words(fence.kind)})`).join(', ')}.`),
+    choice && line(`Candidates: ${choice.ranking.map(rank => `${rank.node} (${words(rank.standing)})`).join(', ')}.`),
+    ...operation.losses.map(loss => line(`Lost on ${loss.primary}: ${loss.bytes === undefined ? 'not yet known' : bytes(loss.bytes)}.`)),
+    ...timeLine(operation.phase_times));
+}
+
+function headline(cluster) {
+  if (!cluster) return 'No cluster yet';
+  if (cluster.phase === 'steady') return `${cluster.name}: ${cluster.primary} is primary in epoch ${cluster.epoch}`;
+  return `${cluster.name}: ${words(cluster.phase)}`;
+}
+
+function showState({names, status, problems, operations}) {
+  const [cluster] = status.clusters;
+  document.title = headline(cluster);
+  show('names', names.map(name => Object.assign(element('a', '', name), {href: `?${name}`})));
+  show('headline', [headline(cluster)]);
+  show('problems', problems.length ? problems.map(text => element('p', 'card bad', text)) : [element('p', 'card good', 'No problem found.')]);
+  show('nodes', (cluster?.nodes ?? []).map(nodeCard));
+  show('managers', status.managers.map(managerCard));
+  show('operations', operations.length ? operations.reverse().map(operationCard) : ['None yet.']);
+}
+
+async function refresh() {
+  const silence = document.getElementById('silence');
+  try {
+    if (document.hidden) return;
+    const answer = await fetch(`state${location.search}`, {signal: AbortSignal.timeout(3000)});
+    showState(await answer.json());
+    answeredAt = new Date();
+    silence.hidden = true;
+  } catch (error) {
+    console.error(error);
+    silence.textContent = `This manager has not answered since ${answeredAt.toLocaleTimeString()}. Open the page of another one.`;
+    silence.hidden = false;
+  } finally {
+    setTimeout(refresh, 500);
+  }
+}
+
+refresh();

@@ -1,0 +1,86 @@
+package dev.primacy.pooler;
+
+import dev.primacy.api.v1.PoolerInstruction;
+import dev.primacy.api.v1.PoolerReport;
+import dev.primacy.api.v1.PoolerServiceGrpc;
+import io.grpc.ChannelCredentials;
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** An adapter's stream to one manager. Only the adapter's own thread calls its methods. */
+final class AdapterConnection implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(AdapterConnection.class);
+  private static final int KEEP_ALIVE_SECONDS = 10;
+
+  private final String manager;
+  private final ManagedChannel channel;
+  private final Consumer<PoolerInstruction> instructions;
+  private @Nullable ClientCallStreamObserver<PoolerReport> reports;
+  private volatile boolean isOpen;
+  private volatile boolean hasWarned;
+
+  AdapterConnection(
+      String manager, ChannelCredentials credentials, Consumer<PoolerInstruction> instructions) {
+    this.manager = manager;
+    this.instructions = instructions;
+    this.channel =
+        Grpc.newChannelBuilder("dns:///" + manager, credentials)
+            .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+            .directExecutor()
+            .build();
+  }
+
+  /** Sends a report, on a new stream if the last one has ended. A slow manager misses it. */
+  void send(PoolerReport report) {
+    if (!isOpen || reports == null) {
+      isOpen = true;
+      channel.resetConnectBackoff();
+      reports =
+          (ClientCallStreamObserver<PoolerReport>)
+              PoolerServiceGrpc.newStub(channel).follow(new Answers());
+      reports.onNext(report);
+    } else if (reports.isReady()) {
+      reports.onNext(report);
+    }
+  }
+
+  @Override
+  public void close() {
+    hasWarned = true;
+    channel.shutdownNow();
+  }
+
+  private final class Answers implements StreamObserver<PoolerInstruction> {
+
+    @Override
+    public void onNext(PoolerInstruction instruction) {
+      if (hasWarned) {
+        hasWarned = false;
+        LOG.info("manager={} answers again", manager);
+      }
+      instructions.accept(instruction);
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      if (!hasWarned) {
+        hasWarned = true;
+        LOG.warn("manager={} sends no topology: {}", manager, failure.getMessage());
+      }
+      isOpen = false;
+    }
+
+    @Override
+    public void onCompleted() {
+      isOpen = false;
+    }
+  }
+}

@@ -1,0 +1,114 @@
+package dev.primacy.pooler;
+
+import dev.primacy.api.v1.PoolerInstruction;
+import dev.primacy.api.v1.PoolerReport;
+import dev.primacy.api.v1.TopologyPrimary;
+import dev.primacy.core.cluster.Address;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Switches one backend of HAProxy to a new primary at once, through its runtime API. It only sets
+ * the result of the health checks. So the checks correct it if the adapter has ended.
+ */
+public final class HaProxy implements Pooler {
+
+  private static final Logger LOG = LoggerFactory.getLogger(HaProxy.class);
+  private static final Duration LIMIT = Duration.ofSeconds(3);
+  private static final int LONGEST_ANSWER = 1 << 20;
+
+  // The columns of `show servers state`, in version 1 of its format.
+  private static final int NAME = 3;
+  private static final int ADDRESS = 4;
+  private static final int HOST_NAME = 17;
+  private static final int PORT = 18;
+
+  private final Path socket;
+  private final String backend;
+  private long epoch;
+
+  /**
+   * @throws IOException if {@code backend} cannot be the name of one
+   */
+  public HaProxy(Path socket, String backend) throws IOException {
+    if (!backend.matches("[\\w.:-]+")) {
+      throw new IOException("'" + backend + "' is not the name of a backend");
+    }
+    this.socket = socket;
+    this.backend = backend;
+  }
+
+  @Override
+  public PoolerReport follow(PoolerInstruction newest) throws IOException {
+    TopologyPrimary primary = newest.getTopology().getPrimary();
+    if (primary.getCertain() && newest.getTopology().getEpoch() > epoch) {
+      switchTo(primary);
+      epoch = newest.getTopology().getEpoch();
+    }
+    return PoolerAdapter.withoutPause(
+        "HAProxy cannot hold transactions, so its connections are cut");
+  }
+
+  private void switchTo(TopologyPrimary primary) throws IOException {
+    Address address = PoolerAdapter.address(primary);
+    List<String[]> servers =
+        ask("show servers state " + backend)
+            .lines()
+            .filter(line -> !line.startsWith("#"))
+            .map(line -> line.split(" ", -1))
+            .filter(columns -> columns.length > PORT)
+            .toList();
+    String next =
+        servers.stream()
+            .filter(server -> server[NAME].equals(primary.getNode()) || isAt(server, address))
+            .map(server -> server[NAME])
+            .findFirst()
+            .orElseThrow(() ->
+                new IOException(
+                    "backend %s has no server with the name %s or the address %s"
+                        .formatted(backend, primary.getNode(), address)));
+    for (String[] server : servers) {
+      if (!server[NAME].equals(next)) {
+        order("set server %s/%s health down".formatted(backend, server[NAME]));
+        order("shutdown sessions server %s/%s".formatted(backend, server[NAME]));
+      }
+    }
+    order("set server %s/%s health up".formatted(backend, next));
+    LOG.info("HAProxy leads to {}", address);
+  }
+
+  private static boolean isAt(String[] server, Address address) {
+    return List.of(server[ADDRESS], server[HOST_NAME]).contains(address.host())
+        && server[PORT].equals(Integer.toString(address.port()));
+  }
+
+  private void order(String command) throws IOException {
+    String complaint = ask(command).strip();
+    if (!complaint.isEmpty()) {
+      throw new IOException(
+          "HAProxy refuses '%s': %s; its socket needs `level admin`".formatted(command, complaint));
+    }
+  }
+
+  private String ask(String command) throws IOException {
+    try (ControlSocket control = ControlSocket.open(socket, LIMIT)) {
+      control.send((command + "\n").getBytes(StandardCharsets.UTF_8));
+      return new String(control.in().readNBytes(LONGEST_ANSWER), StandardCharsets.UTF_8);
+    }
+  }
+
+  @Override
+  public void release() {
+    // HAProxy holds no clients.
+  }
+
+  @Override
+  public boolean hasClientsToPause() {
+    return false;
+  }
+}

@@ -1,0 +1,278 @@
+package dev.primacy.pooler;
+
+import dev.primacy.api.v1.Phase;
+import dev.primacy.api.v1.PoolerInstruction;
+import dev.primacy.api.v1.PoolerReport;
+import dev.primacy.api.v1.Topology;
+import dev.primacy.core.cluster.Address;
+import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes one PgBouncer process follow the primary, and holds its clients while the primary changes.
+ *
+ * <p>Each step begins with what PgBouncer itself shows. So a restart of PgBouncer or of the adapter
+ * needs no code of its own.
+ */
+public final class PgBouncer implements Pooler {
+
+  private static final Logger LOG = LoggerFactory.getLogger(PgBouncer.class);
+  private static final Duration COMMANDS = Duration.ofSeconds(3);
+
+  /**
+   * The longest waits of clients.
+   *
+   * @param drain for open transactions before a switchover
+   * @param hold for a new primary
+   */
+  public record Limits(Duration drain, Duration hold) {}
+
+  /** One row of {@code SHOW DATABASES}. */
+  private record Database(String name, String host, String port, boolean paused) {
+    boolean leadsTo(Address server) {
+      return host.equals(server.host()) && port.equals(Integer.toString(server.port()));
+    }
+
+    String command(String verb) {
+      return verb + " \"" + name + '"';
+    }
+  }
+
+  private final Path socket;
+  private final PgBouncerDatabasesFile file;
+  private final Limits limits;
+
+  // Whether the adapter has to resume the paused databases. A previous adapter may have left some.
+  private boolean holds = true;
+  private long heldSince = System.nanoTime();
+  private long heldForEpoch;
+  // The last switchover that asked for a pause, and whether the pause is in effect.
+  private long switchover;
+  private boolean isDrained;
+  // Those of the last good file: a later mistake in it must not keep clients paused.
+  private List<String> names;
+  // The primary to which PgBouncer does not lead yet, although its connections were cut.
+  private Optional<Address> unreached = Optional.empty();
+  // It stays open, because PgBouncer logs each login.
+  private @Nullable PgBouncerConsole kept;
+
+  /**
+   * @param databases the file with the databases of the cluster, which pgbouncer.ini includes
+   * @throws IOException if that file cannot be used
+   */
+  public PgBouncer(Path socket, Path databases, Limits limits) throws IOException {
+    this.socket = socket;
+    this.file = new PgBouncerDatabasesFile(databases);
+    this.limits = limits;
+    names = file.names();
+    if (names.isEmpty()) {
+      throw new IOException(
+          databases + " names no database; add a line such as: shop = dbname=shop");
+    }
+  }
+
+  @Override
+  public PoolerReport follow(PoolerInstruction newest) throws IOException {
+    Topology topology = newest.getTopology();
+    try {
+      if (newest.getPauseFor() > switchover) {
+        switchover = newest.getPauseFor();
+        drain();
+      }
+      if (topology.getPrimary().getCertain()) {
+        pointTo(PoolerAdapter.address(topology.getPrimary()));
+      } else if (topology.hasPrimary() && topology.getBegunEpoch() > heldForEpoch) {
+        cutOff(_ -> true);
+        heldForEpoch = topology.getBegunEpoch();
+      }
+    } finally {
+      if (!shouldHold(topology)) {
+        release();
+      }
+    }
+    names = file.names();
+    return PoolerReport.newBuilder()
+        .setPausedFor(isDrained ? switchover : 0)
+        .setFailedFor(isDrained ? 0 : switchover)
+        .addAllWarnings(warnings())
+        .build();
+  }
+
+  private boolean shouldHold(Topology topology) {
+    boolean isAboutToStop = isDrained && topology.getPhase() == Phase.PHASE_PREPARING_SWITCHOVER;
+    return (isAboutToStop || unreached.isPresent() || !topology.getPrimary().getCertain())
+        && System.nanoTime() - heldSince < limits.hold().toNanos();
+  }
+
+  private void hold() {
+    if (!holds) {
+      holds = true;
+      heldSince = System.nanoTime();
+    }
+  }
+
+  /** Holds new transactions, and waits for the open ones. Sessions would not end by themselves. */
+  private void drain() throws IOException {
+    isDrained = false;
+    Set<String> sessions = sessions().keySet();
+    List<Database> databases =
+        databases().stream().filter(d -> !sessions.contains(d.name())).toList();
+    hold();
+    // PAUSE answers only when its database is idle, so each database needs a console of its own.
+    List<PgBouncerConsole> consoles = new ArrayList<>();
+    try {
+      for (Database database : databases) {
+        consoles.add(PgBouncerConsole.open(socket, limits.drain()));
+        consoles.getLast().send(database.command("PAUSE"));
+      }
+      for (PgBouncerConsole console : consoles) {
+        console.answer();
+      }
+      isDrained = true;
+    } catch (ClosedChannelException e) {
+      LOG.warn(
+          "a transaction did not end in {} s, so the switchover is cancelled",
+          limits.drain().toSeconds());
+    } finally {
+      consoles.forEach(PgBouncerConsole::close);
+    }
+  }
+
+  /**
+   * Ends the connections of these databases, because the old primary may never answer. New clients
+   * wait. A database that was drained has no connection to it, so its clients stay.
+   */
+  private void cutOff(Predicate<Database> which) throws IOException {
+    List<Map<String, String>> servers = run("SHOW SERVERS");
+    for (Database database : databases()) {
+      boolean isIdle =
+          database.paused()
+              && servers.stream().noneMatch(row -> database.name().equals(row.get("database")));
+      if (which.test(database) && !isIdle) {
+        hold();
+        run(database.command("KILL"));
+        LOG.info("the connections of {} were ended, because the primary changes", database.name());
+      }
+    }
+  }
+
+  private void pointTo(Address primary) throws IOException {
+    if (!hasClientsToPause()) {
+      file.pointTo(primary); // PgBouncer is down, and will start with it
+    }
+    if (!leadsTo(primary)) {
+      if (!unreached.equals(Optional.of(primary))) {
+        cutOff(database -> !database.leadsTo(primary));
+        unreached = Optional.of(primary);
+      }
+      file.pointTo(primary);
+      names = file.names();
+      run("RELOAD");
+      if (!leadsTo(primary)) {
+        throw new IOException(
+            "PgBouncer does not load the file; see its log, and write below [databases]: %include "
+                + file.file());
+      }
+      LOG.info("PgBouncer leads to {}", primary);
+    }
+    unreached = Optional.empty();
+    file.pointTo(primary); // somebody may have replaced the file since
+  }
+
+  @Override
+  public boolean hasClientsToPause() {
+    if (kept != null) {
+      return true;
+    }
+    try (ControlSocket _ = ControlSocket.open(socket, COMMANDS)) {
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private boolean leadsTo(Address primary) throws IOException {
+    return databases().stream()
+        .filter(d -> d.leadsTo(primary))
+        .map(Database::name)
+        .toList()
+        .containsAll(names);
+  }
+
+  @Override
+  public void release() throws IOException {
+    isDrained = false;
+    if (holds) {
+      List<Database> paused = databases().stream().filter(Database::paused).toList();
+      for (Database database : paused) {
+        run(database.command("RESUME"));
+      }
+      holds = false;
+      if (!paused.isEmpty()) {
+        LOG.info(
+            "clients continue after {} ms",
+            Duration.ofNanos(System.nanoTime() - heldSince).toMillis());
+      }
+    }
+  }
+
+  private List<String> warnings() throws IOException {
+    return sessions().entrySet().stream()
+        .map(pool ->
+            "%s is in session mode, so its client connections are cut (%d now)"
+                .formatted(pool.getKey(), pool.getValue()))
+        .toList();
+  }
+
+  /** Returns the databases with clients in session mode, and the number of these clients. */
+  private SortedMap<String, Integer> sessions() throws IOException {
+
+    SortedMap<String, Integer> clients = new TreeMap<>();
+    for (Map<String, String> pool : run("SHOW POOLS")) {
+      String database = pool.getOrDefault("database", "");
+      int active = Integer.parseInt(pool.getOrDefault("cl_active", "0"));
+      if (names.contains(database) && "session".equals(pool.get("pool_mode")) && active > 0) {
+        clients.merge(database, active, Integer::sum);
+      }
+    }
+    return clients;
+  }
+
+  private List<Database> databases() throws IOException {
+
+    return run("SHOW DATABASES").stream()
+        .map(row ->
+            new Database(
+                row.getOrDefault("name", ""),
+                row.getOrDefault("host", ""),
+                row.getOrDefault("port", ""),
+                "1".equals(row.get("paused"))))
+        .filter(database -> names.contains(database.name()))
+        .toList();
+  }
+
+  private List<Map<String, String>> run(String command) throws IOException {
+    PgBouncerConsole console = kept == null ? PgBouncerConsole.open(socket, COMMANDS) : kept;
+    kept = console;
+    try {
+      return console.run(command);
+    } catch (IOException e) {
+      kept = null;
+      console.close();
+      throw e;
+    }
+  }
+}

@@ -1,0 +1,86 @@
+package dev.primacy.pooler;
+
+import dev.primacy.core.cluster.Address;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * The lines of PgBouncer's section {@code [databases]} that lead to one cluster. The adapter owns
+ * {@code host} and {@code port} of each line, and the operator everything else.
+ */
+record PgBouncerDatabasesFile(Path file) {
+
+  private static final Pattern COMMENT = Pattern.compile("\\s*([;#].*)?");
+  private static final Pattern SETTING =
+      Pattern.compile("(\\w+)\\s*=\\s*('(?:[^']|'')*+'|[^\\s']++)\\s*");
+  private static final Pattern DATABASE =
+      Pattern.compile("\\s*([\\w.-]+)\\s*=\\s*((?:" + SETTING + ")*+)");
+
+  /** Returns the names under which clients ask for the databases. */
+  List<String> names() throws IOException {
+    List<String> lines = lines();
+    List<String> names = new ArrayList<>();
+    for (int i = 0; i < lines.size(); i++) {
+      Matcher database = DATABASE.matcher(lines.get(i));
+      if (database.matches()) {
+        names.add(database.group(1));
+      } else if (!COMMENT.matcher(lines.get(i)).matches()) {
+        // The line may contain a password, so the message does not repeat it.
+        throw new IOException(
+            "%s:%d: write one database by its name, such as: shop = dbname=shop"
+                .formatted(file, i + 1));
+      }
+    }
+    return names;
+  }
+
+  /** Makes all lines lead to the primary. PgBouncer never sees half a file. */
+  void pointTo(Address primary) throws IOException {
+    List<String> before = lines();
+    List<String> after = before.stream().map(line -> pointed(line, primary)).toList();
+    if (!after.equals(before)) {
+      Path draft = Files.createTempFile(directory(), "primacy", ".new");
+      try {
+        Files.write(draft, after, StandardOpenOption.SYNC, StandardOpenOption.WRITE);
+        Files.setPosixFilePermissions(draft, Files.getPosixFilePermissions(file));
+        Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+      } finally {
+        Files.deleteIfExists(draft);
+      }
+    }
+  }
+
+  private List<String> lines() throws IOException {
+    if (!Files.isReadable(file) || !Files.isWritable(directory())) {
+      throw new IOException(file + " must exist, in a directory to which this user may write");
+    }
+    return Files.readAllLines(file);
+  }
+
+  private Path directory() {
+    return file.toAbsolutePath().resolveSibling(".");
+  }
+
+  private static String pointed(String line, Address primary) {
+    Matcher database = DATABASE.matcher(line);
+    if (!database.matches()) {
+      return line;
+    }
+    return "%s = host=%s port=%s".formatted(database.group(1), primary.host(), primary.port())
+        + SETTING
+            .matcher(database.group(2))
+            .results()
+            .filter(setting -> !Set.of("host", "port").contains(setting.group(1)))
+            .map(setting -> " " + setting.group().strip())
+            .collect(Collectors.joining());
+  }
+}

@@ -1,0 +1,146 @@
+package dev.primacy.pooler;
+
+import dev.primacy.api.ConnectionSecurity;
+import dev.primacy.api.v1.PoolerInstruction;
+import dev.primacy.api.v1.PoolerReport;
+import dev.primacy.api.v1.TopologyPrimary;
+import dev.primacy.core.cluster.Address;
+import dev.primacy.tls.TlsFiles;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The process beside a pooler. It listens to all managers at once, because one of them may be lost
+ * together with the primary. It gives their newest instruction to the {@link Pooler}.
+ */
+public final class PoolerAdapter implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(PoolerAdapter.class);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+  // Only the leader asks for a pause, so its instruction wins over another of the same revision.
+  private static final Comparator<PoolerInstruction> OLDEST_FIRST =
+      Comparator.comparingLong((PoolerInstruction i) -> i.getTopology().getEpoch())
+          .thenComparingLong(i -> i.getTopology().getRevision())
+          .thenComparingLong(PoolerInstruction::getPauseFor);
+
+  /**
+   * Which cluster an adapter follows, and through which managers.
+   *
+   * @param name the pooler's name in warnings for operators
+   */
+  public record Settings(
+      String cluster, String name, List<Address> managers, Optional<TlsFiles> tls) {}
+
+  private final Settings settings;
+  private final Pooler pooler;
+  private final Map<String, AdapterConnection> connections = new TreeMap<>();
+  private final AtomicReference<PoolerInstruction> newest =
+      new AtomicReference<>(PoolerInstruction.getDefaultInstance());
+  private final BlockingQueue<Boolean> changes = new ArrayBlockingQueue<>(1);
+  private volatile boolean running = true;
+  private String lastProblem = "";
+
+  public PoolerAdapter(Settings settings, Pooler pooler) {
+    this.settings = settings;
+    this.pooler = pooler;
+  }
+
+  /** Follows the cluster until {@link #close}. */
+  public void run() throws InterruptedException {
+    try {
+      send(PoolerReport.getDefaultInstance());
+      // The first manager that answers may be behind the others.
+      var _ = changes.poll(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+      Thread.sleep(INTERVAL);
+      while (running) {
+        step();
+        var _ = changes.poll(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+      }
+    } finally {
+      connections.values().forEach(AdapterConnection::close);
+    }
+  }
+
+  private synchronized void step() {
+    if (!running) {
+      return;
+    }
+    try {
+      send(pooler.follow(newest.get()));
+      if (!lastProblem.isEmpty()) {
+        lastProblem = "";
+        LOG.info("the pooler follows the primary again");
+      }
+    } catch (IOException e) {
+      String problem =
+          "the pooler may not follow the primary: "
+              + Objects.requireNonNullElse(e.getMessage(), "it does not answer");
+      if (!problem.equals(lastProblem)) {
+        lastProblem = problem;
+        LOG.error(problem);
+      }
+      send(
+          pooler.hasClientsToPause()
+              ? PoolerReport.newBuilder()
+                  .setFailedFor(newest.get().getPauseFor())
+                  .addWarnings(problem)
+                  .build()
+              : withoutPause(problem));
+    }
+  }
+
+  /** The report of a pooler for which no switchover has to wait. */
+  static PoolerReport withoutPause(String why) {
+    return PoolerReport.newBuilder().setPausedFor(Long.MAX_VALUE).addWarnings(why).build();
+  }
+
+  static Address address(TopologyPrimary primary) throws IOException {
+    return Address.parse(primary.getAddress())
+        .orElseThrow(() -> new IOException("the managers know no address of " + primary.getNode()));
+  }
+
+  private void send(PoolerReport state) {
+    PoolerReport report =
+        state.toBuilder().setCluster(settings.cluster()).setName(settings.name()).build();
+    Set<String> managers = new TreeSet<>(newest.get().getManagersList());
+    settings.managers().forEach(manager -> managers.add(manager.toString()));
+    for (String manager : managers) {
+      connections.computeIfAbsent(
+          manager,
+          _ ->
+              new AdapterConnection(
+                  manager, ConnectionSecurity.toManager(settings.tls()), this::take));
+    }
+    connections.values().forEach(connection -> connection.send(report));
+  }
+
+  private void take(PoolerInstruction told) {
+    PoolerInstruction before =
+        newest.getAndUpdate(known -> OLDEST_FIRST.compare(known, told) > 0 ? known : told);
+    if (OLDEST_FIRST.compare(before, told) < 0) {
+      boolean _ = changes.offer(true);
+    }
+  }
+
+  /** Ends the adapter, and leaves no client waiting. */
+  @Override
+  public synchronized void close() throws IOException {
+    running = false;
+    pooler.release();
+  }
+}
