@@ -23,8 +23,13 @@ simulate: ## search seeds (SEEDS=20000), or replay one (SEED=42)
 	$(MVN) -q -pl simulation -am test -Dtest=SimulationTest $(ONE) \
 	  $(if $(SEED),-Dseed=$(SEED)) $(if $(SEEDS),-Dseeds=$(SEEDS))
 
-fuzz: ## feed damaged input to each parser (SECONDS=600)
-	$(MVN) -q test -Dtest='DamagedInputTest,RaftLogEndOnDiskTest' $(ONE) -Dfuzz.seconds=$(or $(SECONDS),60)
+PARSERS = reports orders walRecords historyFiles connectionStrings configurationFiles certificates anyDamageIsFoundAndEveryRepairIsComplete
+
+fuzz: ## let Jazzer search for input that breaks a parser (SECONDS=600 for each)
+	for parser in $(PARSERS); do \
+	  $(MVN) -q -pl cli -am test -Djazzer -Dtest="DamagedInputTest#$$parser,RaftLogEndOnDiskTest#$$parser" $(ONE) \
+	    -Dfuzz.seconds=$(or $(SECONDS),60) || exit; \
+	done
 
 approve: ## rewrite transcripts and generated documents, then show what changed
 	$(MVN) -q test -Dapprove=true

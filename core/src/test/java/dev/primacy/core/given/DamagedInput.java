@@ -37,7 +37,11 @@ public final class DamagedInput {
     for (byte[] input : valid) {
       read(parser, input, "of the undamaged input");
     }
-    long seed = Long.getLong("fuzz.seed", System.nanoTime());
+    if (Boolean.getBoolean("jazzer")) {
+      JazzerSearch.run(input -> read(parser, input, "the parser"), TIME, valid);
+      return;
+    }
+    long seed = Long.getLong("fuzz.seed", 1);
     DamagedInput inputs = new DamagedInput(seed, List.of(valid));
     long begun = System.nanoTime();
     while (System.nanoTime() - begun < TIME.toNanos()) {
