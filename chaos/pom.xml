@@ -79,7 +79,12 @@
           <reuseForks>false</reuseForks>
           <systemPropertyVariables>
             <primacy.launcher>${project.basedir}/../primacy</primacy.launcher>
+            <primacy.program>${project.basedir}/../cli/target</primacy.program>
           </systemPropertyVariables>
+          <environmentVariables>
+            <!-- Managers and agents use start-up caches, as in production. -->
+            <PRIMACY_CACHE>on</PRIMACY_CACHE>
+          </environmentVariables>
         </configuration>
       </plugin>
     </plugins>

@@ -11,6 +11,7 @@ import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.localcluster.PostgresPrograms;
+import dev.primacy.localcluster.StartupCacheTraining;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -118,6 +119,9 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   public void beforeAll(ExtensionContext context) throws IOException {
     Optional<Path> programs = PostgresPrograms.find();
     Assumptions.assumeTrue(programs.isPresent(), "PostgreSQL is not installed");
+    if (StartupCacheTraining.isWanted()) {
+      rehearseOnce();
+    }
     if (onNetworks) {
       OwnNetwork.obstacle().ifPresent(Assumptions::abort);
       assertThat(OwnNetwork.enter()).as("a network namespace").isTrue();
@@ -137,6 +141,20 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
                 onNetworks));
     basement.build(cluster());
     cluster().start(START, System.out::println);
+  }
+
+  /** Makes the start-up caches for the jars of this build, unless an earlier test has done it. */
+  static void rehearseOnce() throws IOException {
+    if (StartupCacheTraining.isDone()) {
+      return;
+    }
+    Path home = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "home");
+    try (Run.Started rehearsal = Run.start(home, "rehearse")) {
+      Run run = rehearsal.end(START.plus(WELL_AGAIN));
+      assertThat(run.exit()).as("%s %s", run.out(), run.err()).isZero();
+      assertThat(run.out()).filteredOn(line -> line.startsWith("saved ")).hasSize(2);
+      assertThat(run.out()).last().isEqualTo("stopped; nothing is left");
+    }
   }
 
   @Override

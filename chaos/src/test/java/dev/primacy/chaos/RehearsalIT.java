@@ -28,12 +28,7 @@ class RehearsalIT {
   void managersAndAgentsStartFromWhatItLearnt() throws IOException {
     Assumptions.assumeTrue(PostgresPrograms.find().isPresent(), "PostgreSQL is not installed");
     Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxr-xr-x"));
-    try (Run.Started rehearsal = Run.start(home, "rehearse")) {
-      Run run = rehearsal.end(LIMIT);
-      assertThat(run.exit()).as("%s %s", run.out(), run.err()).isZero();
-      assertThat(run.out()).filteredOn(line -> line.startsWith("saved ")).hasSize(2);
-      assertThat(run.out()).last().isEqualTo("stopped; nothing is left");
-    }
+    RealCluster.rehearseOnce();
     runPlayground(
         CACHED,
         () -> {

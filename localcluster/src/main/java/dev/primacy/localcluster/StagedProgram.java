@@ -4,6 +4,7 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,8 @@ import java.util.stream.Stream;
 final class StagedProgram {
 
   private static final String LAUNCHER = "primacy.launcher";
+  // Tests name the build directory of `cli` here, because no start-up cache fits their class path.
+  private static final String PROGRAM = "primacy.program";
 
   private StagedProgram() {}
 
@@ -58,6 +61,10 @@ final class StagedProgram {
 
   /** Returns the jars or class directories of this program. */
   static List<Path> classPath() {
+    String built = System.getProperty(PROGRAM, "");
+    if (!built.isEmpty()) {
+      return jarsOf(Path.of(built).normalize());
+    }
     return Stream.of(System.getProperty("java.class.path", "").split(File.pathSeparator, -1))
         .filter(element -> !element.isEmpty())
         .map(element -> Path.of(element).toAbsolutePath())
@@ -103,5 +110,14 @@ final class StagedProgram {
             return FileVisitResult.CONTINUE;
           }
         });
+  }
+
+  private static List<Path> jarsOf(Path built) {
+    try {
+      String names = "primacy-cli.jar:" + Files.readString(built.resolve("classpath")).strip();
+      return Stream.of(names.split(":", -1)).map(built::resolve).toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }

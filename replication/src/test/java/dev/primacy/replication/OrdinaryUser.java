@@ -80,6 +80,8 @@ public final class OrdinaryUser
         "--enable-native-access=ALL-UNNAMED",
         "--sun-misc-unsafe-memory-access=allow",
         "-Xmx256m",
+        "-XX:+UseSerialGC",
+        "-XX:TieredStopAtLevel=1",
         "-cp",
         copyOfClassPath(),
         OrdinaryUserRun.class.getName(),
