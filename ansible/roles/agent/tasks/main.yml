@@ -38,6 +38,7 @@
     enabled: true
     state: started
   register: primacy_agent
+  when: primacy_is_installed
 
 - name: Wait until a failover would work
   ansible.builtin.include_role:

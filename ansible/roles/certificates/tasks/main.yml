@@ -16,13 +16,16 @@
   delegate_to: localhost
   become: false
 
-- name: Look for certificates that are missing or end soon
-  ansible.builtin.command:
-    cmd: openssl x509 -noout -checkend {{ primacy_certificate_renewal_days * 86400 }} -in {{ file | quote }}
+- name: Look for certificates that are missing, end soon, or are from a former authority
+  ansible.builtin.shell:
+    cmd: >-
+      openssl x509 -noout -checkend {{ primacy_certificate_renewal_days * 86400 }} -in {{ file | quote }} &&
+      if [ -f {{ authority | quote }} ]; then openssl verify -CAfile {{ authority | quote }} {{ file | quote }}; fi
   loop: "{{ primacy_own_certificates }}"
   loop_control:
     label: "{{ item.file }}"
   vars:
+    authority: "{{ primacy_certificates }}/ca.pem"
     file: "{{ primacy_certificates }}/{{ item.file }}"
   register: primacy_valid
   changed_when: false

@@ -15,4 +15,4 @@ primacy_operator_certificate:
   holder: "operator {{ primacy_operator }}"
   file: "operator-{{ primacy_operator }}.pem"
 # False only with --check before the first installation.
-primacy_certificates_exist: "{{ not ansible_check_mode or (primacy_certificates ~ '/roots.pem') is ansible.builtin.exists }}"
+primacy_certificates_exist: "{{ not ansible_check_mode or 'roots.pem' in primacy_found.stdout }}"

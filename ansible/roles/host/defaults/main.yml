@@ -10,3 +10,4 @@ primacy_postgres: {}
 primacy_certificates: "{{ inventory_dir }}/primacy-tls"
 primacy_command: primacy
 primacy_patience: 300
+primacy_plain_health: false

@@ -55,3 +55,7 @@ argument_specs:
         description: How many seconds to wait until there is no problem, before and after each restart.
         type: int
         default: 300
+      primacy_plain_health:
+        description: Whether port 8008 answers the health checks of load balancers without TLS. The metrics are then on port 8009.
+        type: bool
+        default: false

@@ -1,4 +1,25 @@
 ---
+- name: Look at the address and the certificates of the host
+  ansible.builtin.shell:
+    cmd: getent ahosts {{ primacy_address | quote }}; ls /etc/primacy/tls/roots.pem /usr/bin/primacy; true
+  register: primacy_found
+  changed_when: false
+  check_mode: false
+
+- name: Refuse what would break the cluster
+  ansible.builtin.fail:
+    msg: "{{ item.message }} Nothing was changed."
+  when: item.wrong
+  loop:
+    - wrong: "{{ groups['primacy_managers'] | length is even }}"
+      message: The group primacy_managers needs an odd number of hosts. Add or remove one.
+    - wrong: "{{ primacy_found.stdout is match('127[.]') }}"
+      message: "{{ primacy_address }} is a loopback address on its own host. Write its real address into /etc/hosts there."
+    - wrong: "{{ 'roots.pem' in primacy_found.stdout and (primacy_certificates ~ '/roots.pem') is not ansible.builtin.exists }}"
+      message: This host has certificates, and new ones would lock the others out. Restore {{ primacy_certificates }}.
+  loop_control:
+    label: check
+
 - name: Make the directory of Debian's settings for PostgreSQL
   ansible.builtin.file:
     path: /etc/postgresql-common/createcluster.d
@@ -40,3 +61,4 @@
     src: primacy.yaml.j2
     dest: /etc/primacy/primacy.yaml
     mode: "0644"
+  register: primacy_configuration

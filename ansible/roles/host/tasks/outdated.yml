@@ -10,7 +10,7 @@
   ansible.builtin.shell:
     cmd: |
       if [ /var/cache/primacy.deb -nt /var/lib/dpkg/info/primacy.list ]; then echo package; fi
-      for unit in $(systemctl list-units --plain --no-legend --state=active 'primacy-*' | cut -d ' ' -f 1); do
+      for unit in $(systemctl list-units --plain --no-legend --state=active primacy-manager.service primacy-agent.service | cut -d ' ' -f 1); do
         started=$(systemctl show --timestamp=us --property=ExecMainStartTimestamp --value "$unit")
         find /etc/primacy/primacy.yaml /usr/share/primacy/lib/primacy-cli.jar -newermt "$started"
       done
@@ -20,7 +20,8 @@
 
 - name: Remember which hosts need a restart
   ansible.builtin.group_by:
-    key: "{{ (primacy_has_new_package or primacy_newer.stdout != '') | ternary('primacy_outdated', 'primacy_current') }}"
+    key: "{{ (primacy_has_new_package or primacy_newer.stdout != ''
+      or (ansible_check_mode and primacy_configuration.changed | default(false))) | ternary('primacy_outdated', 'primacy_current') }}"
   changed_when: false
 
 - name: Ask the managers for the primary of each cluster

@@ -13,6 +13,7 @@
     name: "{{ item }}"
     state: restarted
   loop: "{{ primacy_is_manager | ternary(['primacy-manager'], []) + primacy_is_node | ternary(['primacy-agent'], []) }}"
+  when: primacy_found is not defined or primacy_is_installed
 
 - name: Make sure that there is no problem after the restart
   ansible.builtin.import_tasks: healthy.yml

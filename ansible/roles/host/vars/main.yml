@@ -13,3 +13,5 @@ primacy_is_manager: "{{ inventory_hostname in groups['primacy_managers'] }}"
 primacy_is_node: "{{ inventory_hostname in groups['primacy_nodes'] }}"
 primacy_has_new_package: "{{ primacy_copied.changed or 'package' in primacy_newer.stdout_lines }}"
 primacy_status_of_cluster: "{{ (primacy_status.stdout | from_json).clusters[0] }}"
+# False only with --check before the package is on the host.
+primacy_is_installed: "{{ not ansible_check_mode or '/usr/bin/primacy' in primacy_found.stdout }}"

@@ -4,6 +4,7 @@
     name: primacy-manager
     enabled: true
     state: started
+  when: primacy_is_installed
 
 - name: Ask the leader which managers take part
   ansible.builtin.command:

@@ -43,6 +43,11 @@ class AnsibleIT extends OnFreshHosts {
       assertThat(awaitSteady()).as("an upgrade moves no primary").isEqualTo(primary);
       assertThat(writer.gaps()).as("an upgrade stops no writes").isEmpty();
 
+      hosts.orElseThrow().kill(primary);
+      assertThat(writer.awaitGap(0, PATIENCE)).as("a failover").isPresent();
+      hosts.orElseThrow().start(primary);
+      awaitSteady();
+
       System.out.println(shell(blocks.next()));
       String _ = shell("ssh root@pg3 '! pgrep postgres'");
       assertThat(shell("primacy status")).doesNotContain("pg3");

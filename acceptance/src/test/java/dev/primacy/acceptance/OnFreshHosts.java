@@ -77,6 +77,9 @@ abstract class OnFreshHosts {
     builder.environment().put("PRIMACY_JAVA_OPTS", "-Djdk.net.hosts.file=" + all.addresses());
     builder.environment().put("PRIMACY_CERTIFICATES", directory.resolve("primacy-tls").toString());
     builder.environment().put("PRIMACY_MANAGERS", "pg1:7400,pg2:7400,pg3:7400");
+    // Commands start from their cache, as on an operator's machine.
+    builder.environment().remove("PRIMACY_CACHE");
+    builder.environment().put("XDG_CACHE_HOME", Path.of("target").toAbsolutePath().toString());
     builder.environment().put("ANSIBLE_HOME", directory.resolve("ansible.home").toString());
     Process process = builder.start();
     process.getOutputStream().close();
@@ -89,11 +92,11 @@ abstract class OnFreshHosts {
   static String awaitSteady() {
     return await()
         .atMost(PATIENCE)
-        .pollInterval(Duration.ofMillis(500))
+        .pollInterval(Duration.ofSeconds(2))
         .ignoreExceptions()
         .until(
             () -> {
-              Matcher primary = PRIMARY.matcher(shell("primacy check && primacy status"));
+              Matcher primary = PRIMARY.matcher(shell("if primacy check; then primacy status; fi"));
               return primary.find() ? primary.group(1) : "";
             },
             primary -> !primary.isEmpty());
