@@ -86,6 +86,27 @@
             <PRIMACY_CACHE>on</PRIMACY_CACHE>
           </environmentVariables>
         </configuration>
+        <executions>
+          <execution>
+            <id>default</id>
+            <configuration>
+              <excludedGroups>shared-cluster</excludedGroups>
+            </configuration>
+          </execution>
+          <execution>
+            <id>tests that share one cluster</id>
+            <goals>
+              <goal>integration-test</goal>
+              <goal>verify</goal>
+            </goals>
+            <configuration>
+              <groups>shared-cluster</groups>
+              <reuseForks>true</reuseForks>
+              <runOrder>alphabetical</runOrder>
+              <summaryFile>${project.build.directory}/failsafe-reports/shared-cluster.xml</summaryFile>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -31,7 +31,7 @@ abstract class OnFreshHosts {
 
   private static final Pattern COMMANDS = Pattern.compile("(?s)\n```sh\n(.*?)```");
   private static final Pattern PRIMARY = Pattern.compile("steady +primary (pg[0-9])");
-  private static final Duration PAUSE = Duration.ofMillis(5);
+  private static final Duration PAUSE = Duration.ofMillis(25);
   private static final int SOME_ROWS = 100;
 
   @TempDir static Path directory;
@@ -107,7 +107,7 @@ abstract class OnFreshHosts {
       throws IOException, InterruptedException, SQLException {
     shell(
         """
-        ssh root@%s 'sudo -u postgres psql -c "create role app login password '"'secret'"'" \
+        ssh root@%s 'sudo -u postgres psql -h /run/postgresql -c "create role app login password '"'secret'"'" \
           -c "create database app owner app"'
         """
             .formatted(primary));

@@ -18,15 +18,17 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What people do to a server without a word to Primacy, at the worst moment. */
+@Tag(RealCluster.SHARING)
 class ByHandIT {
 
   private static final int SOME_ROWS = 200;
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.of(3);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
   private LocalCluster cluster;
   private AcknowledgedWriter writer;

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -27,12 +28,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Tests failovers of one cluster of real processes. A client writes numbered rows during every
  * fault. In the end, the primary must hold every row that was acknowledged.
  */
+@Tag(RealCluster.SHARING)
 class FailoverIT {
 
   private static final Duration GAP = RealCluster.SOON;
   private static final Duration LONGER_THAN_SILENCE = Duration.ofSeconds(15);
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.of(3);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
   private LocalCluster cluster;
   private AcknowledgedWriter writer;

@@ -13,6 +13,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -21,11 +22,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * together. The other standby cannot prove that it holds every commit, so an operator decides, as
  * the program advises.
  */
+@Tag(RealCluster.SHARING)
 class ForcedFailoverIT {
 
   private static final Duration SOON = RealCluster.SOON;
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.of(3);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
   @Test
   void theOperatorIsToldWhatToTypeAndLaterWhatWasLost() throws SQLException {

@@ -15,13 +15,15 @@ import java.nio.file.attribute.FileTime;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** All hosts lose power, and one of them returns with an older copy of its disk. */
+@Tag(RealCluster.SHARING)
 class OldDiskIT {
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.of(3);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
   private final LocalCluster cluster = CLUSTER.cluster();
 

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -31,9 +32,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Clients work through a stock PgBouncer while the primary changes. {@code -Dswitchovers=200} makes
  * the first test longer.
  */
+@Tag(RealCluster.SHARING)
 class PgBouncerIT {
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.of(3);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
   private static final Pattern PAUSE = Pattern.compile("clients continue after (\\d+) ms");
 

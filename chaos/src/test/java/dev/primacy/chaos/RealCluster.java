@@ -35,6 +35,15 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   static final Duration SOON = Duration.ofMinutes(1);
   static final Duration WELL_AGAIN = Duration.ofMinutes(2);
 
+  /**
+   * Three nodes on loopback, for all classes that leave their cluster as they found it. Starting a
+   * cluster takes longer than most tests. After a failure, the next class gets a new one.
+   */
+  static final RealCluster SHARED = of(3);
+
+  /** The tag of the classes that use {@link #SHARED}. Maven runs them in one JVM. */
+  static final String SHARING = "shared-cluster";
+
   private static final Duration START = Duration.ofMinutes(3);
   private static final Duration WRITE_PAUSE = Duration.ofMillis(2);
   // A disk may stall for a second or two. That must not fail a call.
@@ -117,6 +126,12 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
 
   @Override
   public void beforeAll(ExtensionContext context) throws IOException {
+    if (ground.isPresent()) {
+      awaitAllWell();
+      return;
+    }
+    AutoCloseable afterAllClasses = this::stop;
+    context.getRoot().getStore(ExtensionContext.Namespace.GLOBAL).put(this, afterAllClasses);
     Optional<Path> programs = PostgresPrograms.find();
     Assumptions.assumeTrue(programs.isPresent(), "PostgreSQL is not installed");
     if (StartupCacheTraining.isWanted()) {
@@ -164,11 +179,22 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
 
   @Override
   public void afterAll(ExtensionContext context) {
-    ground.ifPresent(ClusterUnderTest::close);
-    basement.remove();
-    if (failures == 0 && context.getExecutionException().isEmpty()) {
-      ground.ifPresent(g -> g.cluster().removeFiles()); // otherwise the logs are wanted
+    failures += context.getExecutionException().isPresent() ? 1 : 0;
+    if (failures > 0 || !context.getTags().contains(SHARING)) {
+      stop();
     }
+  }
+
+  private void stop() {
+    ground.ifPresent(running -> {
+      running.close();
+      basement.remove();
+      if (failures == 0) {
+        running.cluster().removeFiles(); // otherwise the logs are wanted
+      }
+    });
+    ground = Optional.empty();
+    failures = 0;
   }
 
   ClusterUnderTest ground() {

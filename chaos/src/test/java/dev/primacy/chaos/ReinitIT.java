@@ -9,13 +9,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** An operator orders that a healthy synchronous standby is cloned anew, while clients write. */
+@Tag(RealCluster.SHARING)
 class ReinitIT {
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.of(3);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
   @Test
   void aSynchronousStandbyIsClonedAndNoCommitWaits() throws SQLException, IOException {

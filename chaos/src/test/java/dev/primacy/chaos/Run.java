@@ -67,7 +67,13 @@ record Run(int exit, List<String> out, List<String> err) {
 
   /** Starts its benchmark. */
   static Started startBench(Path home, String... arguments) {
-    return start("-bench", home, Map.of(), arguments);
+    Map<String, String> cached =
+        Map.of(
+            "PRIMACY_CACHE",
+            "on",
+            "PRIMACY_JAVA_OPTS",
+            "-Dprimacy.program=" + System.getProperty("primacy.program", ""));
+    return start("-bench", home, StartupCacheTraining.isInUse() ? cached : Map.of(), arguments);
   }
 
   private static Started start(

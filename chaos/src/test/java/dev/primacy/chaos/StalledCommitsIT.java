@@ -13,13 +13,15 @@ import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.metrics.Page;
 import java.sql.SQLException;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A primary that runs and cannot commit is seen, with the standbys that it waits for. */
+@Tag(RealCluster.SHARING)
 class StalledCommitsIT {
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.of(3);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
   @Test
   void aPrimaryWhoseStandbysAreFrozenIsNotCalledHealthy() throws SQLException {

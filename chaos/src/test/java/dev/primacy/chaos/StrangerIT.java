@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,11 +25,12 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests a program that streams under the name of a node and acknowledges WAL that the node does not
  * have.
  */
+@Tag(RealCluster.SHARING)
 class StrangerIT {
 
   private static final int SOME_ROWS = 50;
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.of(3);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
   @TempDir Path received;
   private LocalCluster cluster;

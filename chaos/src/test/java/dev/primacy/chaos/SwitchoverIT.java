@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -28,11 +29,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Tests switchovers that fail at each step before the choice. The command must name the step, the
  * cluster must have a primary afterwards, and no commit may be lost.
  */
+@Tag(RealCluster.SHARING)
 class SwitchoverIT {
 
   private static final Duration SOON = RealCluster.SOON;
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.of(3);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
   private LocalCluster cluster;
   private AcknowledgedWriter writer;

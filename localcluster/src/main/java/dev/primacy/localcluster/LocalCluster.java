@@ -35,7 +35,7 @@ import java.util.function.Predicate;
  */
 public final class LocalCluster implements AutoCloseable {
 
-  private static final Duration POLL = Duration.ofMillis(100);
+  private static final Duration POLL = Duration.ofMillis(200);
   // The log may grow by a few entries between two queries.
   private static final long CAUGHT_UP = 5;
   private static final Duration GLANCE = Duration.ofMillis(5);
