@@ -7,6 +7,7 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -56,6 +57,9 @@ public final class NodePostgres {
   private static boolean serves(ProcessHandle process, Path dataDir) {
     try {
       return Files.isSameFile(Path.of("/proc", Long.toString(process.pid()), "cwd"), dataDir);
+    } catch (AccessDeniedException e) {
+      // In a container, root may usually not look into the processes of another user.
+      return title(process).contains("\0-D\0" + dataDir + "\0");
     } catch (IOException e) {
       return false;
     }
