@@ -3,6 +3,7 @@ package dev.primacy.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.localcluster.AcknowledgedWriter;
+import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +34,8 @@ class AnsibleIT extends OnFreshHosts {
     assertThat(shell(blocks.next())).contains("certificates: the first one expires in 364 days");
     assertThat(shell("ssh pg1 cat /var/lib/postgresql/orders/PG_VERSION")).startsWith(version);
     String primary = awaitSteady();
-    try (AcknowledgedWriter writer = startWriter(primary)) {
+    ConnectionString database = createDatabase(primary);
+    try (AcknowledgedWriter writer = startPatientWriter(database)) {
       assertThat(shell(blocks.next()))
           .as("a dry run after the installation")
           .matches(NOTHING_CHANGED);
@@ -42,7 +44,9 @@ class AnsibleIT extends OnFreshHosts {
       System.out.println(shell(blocks.next()));
       assertThat(awaitSteady()).as("an upgrade moves no primary").isEqualTo(primary);
       assertThat(writer.gaps()).as("an upgrade stops no writes").isEmpty();
-
+      assertNothingLost(writer);
+    }
+    try (AcknowledgedWriter writer = startWriter(database)) {
       hosts.orElseThrow().kill(primary);
       assertThat(writer.awaitGap(0, PATIENCE)).as("a failover").isPresent();
       hosts.orElseThrow().start(primary);

@@ -28,7 +28,7 @@ class InstallationIT extends OnFreshHosts {
       throws IOException, InterruptedException, SQLException {
     DebianHosts all = hosts.orElseThrow();
     String primary = awaitSteady();
-    try (AcknowledgedWriter writer = startWriter(primary)) {
+    try (AcknowledgedWriter writer = startWriter(createDatabase(primary))) {
       primary = failOver(writer, "its host loses power", primary, all::kill, all::start);
       primary = failOver(writer, "its host freezes", primary, all::freeze, all::resume);
       primary = failOver(writer, "its host loses the network", primary, all::unplug, all::plugIn);
@@ -64,6 +64,7 @@ class InstallationIT extends OnFreshHosts {
     int gaps = writer.gaps().size();
     breaks.accept(primary);
     assertThat(writer.awaitGap(gaps, PATIENCE)).as(fault).isPresent();
+    assertThat(writer.awaitMore(10, PATIENCE)).as("rows on the next primary").isTrue();
     System.out.println(fault + ": " + after(writer, gaps));
     mends.accept(primary);
     String next = awaitSteady();

@@ -102,9 +102,8 @@ abstract class OnFreshHosts {
             primary -> !primary.isEmpty());
   }
 
-  /** Creates a database, and writes to it from now on, as an application does. */
-  static AcknowledgedWriter startWriter(String primary)
-      throws IOException, InterruptedException, SQLException {
+  /** Creates the database of an application. */
+  static ConnectionString createDatabase(String primary) throws IOException, InterruptedException {
     shell(
         """
         ssh root@%s 'sudo -u postgres psql -h /run/postgresql -c "create role app login password '"'secret'"'" \
@@ -115,8 +114,20 @@ abstract class OnFreshHosts {
         DebianHosts.NAMES.stream()
             .map(name -> new Address(DebianHosts.address(name), 5432))
             .toList();
-    AcknowledgedWriter writer =
-        AcknowledgedWriter.start(new ConnectionString(addresses, "app", "app", "secret"), PAUSE);
+    return new ConnectionString(addresses, "app", "app", "secret");
+  }
+
+  /** Writes from now on, as an application does. */
+  static AcknowledgedWriter startWriter(ConnectionString database) throws SQLException {
+    return writing(AcknowledgedWriter.start(database, PAUSE));
+  }
+
+  /** The same, for where no call may fail. Three hosts on one machine may stall for a second. */
+  static AcknowledgedWriter startPatientWriter(ConnectionString database) throws SQLException {
+    return writing(AcknowledgedWriter.start(database, PAUSE, Duration.ofSeconds(5)));
+  }
+
+  private static AcknowledgedWriter writing(AcknowledgedWriter writer) {
     assertThat(writer.awaitMore(SOME_ROWS, PATIENCE)).isTrue();
     return writer;
   }
