@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.SortedMap;
@@ -63,6 +62,12 @@ final class FailoverBench implements Callable<Integer> {
   private boolean withoutFloor;
 
   @Option(
+      names = "--one-cluster",
+      description =
+          "Use one cluster for all faults. That is faster, but the later figures are higher.")
+  private boolean oneCluster;
+
+  @Option(
       names = "--dir",
       paramLabel = "DIR",
       description = "A new or empty directory for all files. Default: a temporary one.")
@@ -95,15 +100,19 @@ final class FailoverBench implements Callable<Integer> {
         withoutFloor ? List.of() : PlainPostgresFailover.measure(wish, trials, out);
     SortedMap<FaultScenario, List<Trial.Result>> results = new TreeMap<>();
     MemoryUsage memory = MemoryUsage.NONE;
-    for (FaultScenario scenario : new LinkedHashSet<>(scenarios)) {
-      // Each scenario gets a new cluster, because a hundred failovers leave a hundred timelines.
-      Path own = directory.resolve(scenario.name().toLowerCase(Locale.ROOT));
-      ClusterUnderTest ground = ClusterUnderTest.prepare(in(own, wish), scenario.needsNetworks());
+    for (List<FaultScenario> together : byCluster()) {
+      Path own = directory.resolve(together.getFirst().name().toLowerCase(Locale.ROOT));
+      ClusterUnderTest ground =
+          ClusterUnderTest.prepare(
+              in(own, wish), together.stream().anyMatch(FaultScenario::needsNetworks));
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(ground::close));
-      results.put(scenario, measure(scenario, ground));
+      ground.cluster().start(START, out::println);
+      for (FaultScenario scenario : together) {
+        results.put(scenario, measure(scenario, ground));
+      }
       memory = memory.orMore(MemoryUsage.of(ground.cluster()));
       ground.close();
-      if (results.get(scenario).stream().allMatch(result -> result.lost() == 0)) {
+      if (results.values().stream().flatMap(List::stream).allMatch(result -> result.lost() == 0)) {
         ground.cluster().removeFiles(); // otherwise the logs are needed
       }
     }
@@ -122,6 +131,15 @@ final class FailoverBench implements Callable<Integer> {
       Files.delete(directory); // each part has removed its own files
     }
     return isGood ? Exit.DONE.code() : Exit.FAILED.code();
+  }
+
+  /**
+   * Usually each scenario gets a new cluster, because a hundred failovers leave a hundred
+   * timelines.
+   */
+  private List<List<FaultScenario>> byCluster() {
+    List<FaultScenario> all = scenarios.stream().distinct().toList();
+    return oneCluster ? List.of(all) : all.stream().map(List::of).toList();
   }
 
   /** Creates the JVM caches first, as in production. Without them, the first failover is slower. */
@@ -163,7 +181,7 @@ final class FailoverBench implements Callable<Integer> {
   private List<Trial.Result> measure(FaultScenario scenario, ClusterUnderTest ground)
       throws SQLException {
     List<Trial.Result> results = new ArrayList<>();
-    ground.cluster().start(START, out::println);
+
     try (Trial trial = Trial.prepare(ground)) {
       for (int i = 1; i <= trials; i++) {
         Trial.Result result = trial.run(scenario);

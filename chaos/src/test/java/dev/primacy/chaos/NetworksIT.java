@@ -34,7 +34,15 @@ class NetworksIT {
             .map(scenario -> scenario.name().toLowerCase(Locale.ROOT))
             .collect(Collectors.joining(","));
     try (Run.Started bench =
-        Run.startBench(home, "failover", "--without-floor", "--trials", "1", "--scenario", names)) {
+        Run.startBench(
+            home,
+            "failover",
+            "--without-floor",
+            "--one-cluster",
+            "--trials",
+            "1",
+            "--scenario",
+            names)) {
       Run run = bench.end(LIMIT);
       assertThat(run.exit()).as("%s %s", run.out(), run.err()).isZero();
       for (FaultScenario scenario : scenarios) {

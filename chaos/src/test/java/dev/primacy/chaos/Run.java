@@ -23,6 +23,7 @@ import java.util.stream.Collectors;
 record Run(int exit, List<String> out, List<String> err) {
 
   private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final String JVM_OPTIONS = System.getenv().getOrDefault("PRIMACY_JAVA_OPTS", "");
 
   /** Runs a command of the cluster's own copy of the program to its end. */
   static Run of(LocalCluster cluster, String... arguments) {
@@ -47,7 +48,7 @@ record Run(int exit, List<String> out, List<String> err) {
     // An agent's cache has most classes that a command needs.
     Path cache = StartupCacheTraining.caches(directory.resolve("program/lib")).getLast();
     if (Files.exists(cache)) {
-      environment.put("PRIMACY_JAVA_OPTS", "-XX:AOTCache=" + cache);
+      environment.put("PRIMACY_JAVA_OPTS", JVM_OPTIONS + " -XX:AOTCache=" + cache);
     }
     if (cluster.plan().hasTls()) {
       environment.put("PRIMACY_CERTIFICATES", cluster.plan().tls().toString());
@@ -72,7 +73,7 @@ record Run(int exit, List<String> out, List<String> err) {
             "PRIMACY_CACHE",
             "on",
             "PRIMACY_JAVA_OPTS",
-            "-Dprimacy.program=" + System.getProperty("primacy.program", ""));
+            JVM_OPTIONS + " -Dprimacy.program=" + System.getProperty("primacy.program", ""));
     return start("-bench", home, StartupCacheTraining.isInUse() ? cached : Map.of(), arguments);
   }
 

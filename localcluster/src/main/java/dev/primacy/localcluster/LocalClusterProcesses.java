@@ -74,6 +74,8 @@ final class LocalClusterProcesses {
         "C.UTF-8",
         "PRIMACY_JAVA_HOME",
         javaHome(),
+        "PRIMACY_JAVA_OPTS",
+        System.getenv().getOrDefault("PRIMACY_JAVA_OPTS", ""),
         "PRIMACY_BUILD",
         "never",
         "PRIMACY_CACHE",
