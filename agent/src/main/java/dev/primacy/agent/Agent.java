@@ -34,7 +34,6 @@ import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -272,7 +271,7 @@ public final class Agent implements AutoCloseable {
    * Moves the primary to another host if it is here, and stops PostgreSQL cleanly. Call it before
    * {@link #close} if this host shuts down.
    */
-  public void leaveHost() throws IOException, SQLException, InterruptedException {
+  public void leaveHost() throws Exception {
     LOG.info("node={} leaves this host, because it shuts down", settings.node());
     HostShutdown.handOver(
         () -> last.map(AgentGauges.Told::report),

@@ -8,7 +8,6 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.postgres.Deadline;
 import dev.primacy.postgres.Program;
 import java.io.IOException;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +63,7 @@ public final class HostShutdown {
    * @param managers asks them once, and returns what prevents the switchover
    */
   static void handOver(Supplier<Optional<AgentReport>> report, Supplier<List<String>> managers)
-      throws SQLException, IOException {
+      throws Exception {
     Deadline deadline = Deadline.in(FOR_HANDOVER);
     Deadline forStandby = Deadline.in(FOR_STANDBY);
     boolean _ =
@@ -98,7 +97,7 @@ public final class HostShutdown {
   }
 
   /** Stops PostgreSQL cleanly. */
-  static void stop(LocalServer server) throws SQLException, IOException {
+  static void stop(LocalServer server) throws Exception {
     boolean ended =
         server.perform(new LocalEffect.StopCleanly())
             && Deadline.in(FOR_STOP).await(INTERVAL, () -> hasEnded(server.look().server()));

@@ -5,7 +5,6 @@ import dev.primacy.agent.AgentSettings;
 import dev.primacy.agent.HostShutdown;
 import dev.primacy.manager.BuildVersion;
 import java.io.IOException;
-import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -103,7 +102,7 @@ final class RunningAgent implements AutoCloseable {
   }
 
   /** Ends the agent on SIGTERM. If the host shuts down, the node leaves it first. */
-  void stop() throws IOException, SQLException, InterruptedException {
+  void stop() throws Exception {
     Agent running;
     synchronized (this) {
       running = agent;
