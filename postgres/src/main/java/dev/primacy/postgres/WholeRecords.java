@@ -19,10 +19,8 @@ import java.util.zip.CRC32C;
  * flushed WAL of a primary may end inside a record. Such a partial record is never replayed, and
  * its commit cannot be acknowledged. Primacy therefore takes the end of the last whole record as
  * the server's WAL end. That end is the same before and after a restart.
- *
- * @param wal the directory {@code pg_wal}
  */
-public record WholeRecords(Path wal, long segmentBytes) {
+public final class WholeRecords {
 
   // The values of all packaged PostgreSQL versions, from src/include/access/xlog_internal.h and
   // xlogrecord.h.
@@ -49,6 +47,22 @@ public record WholeRecords(Path wal, long segmentBytes) {
 
   /** The pages of 1 GB: no record is longer. */
   private static final int MOST_PAGES = 131_072;
+
+  private final Path wal;
+  private final long segmentBytes;
+  // A page holds a hundred records, and the agent walks through one at each check.
+  private Page last = new Page(0, 0, ByteBuffer.allocate(0));
+
+  private record Page(int timeline, long start, ByteBuffer bytes) {}
+
+  /**
+   * Creates a reader of {@code pg_wal} for one question. It does not notice that a page has changed
+   * since.
+   */
+  public WholeRecords(Path wal, long segmentBytes) {
+    this.wal = wal;
+    this.segmentBytes = segmentBytes;
+  }
 
   /**
    * Returns the end of the last record that is whole at {@code upTo}.
@@ -205,7 +219,7 @@ public record WholeRecords(Path wal, long segmentBytes) {
       if (bytes.isEmpty()) {
         return Optional.empty();
       }
-      record.put(bytes.get().flip());
+      record.put(bytes.get());
       from += piece;
     }
     return Optional.of(record.array());
@@ -250,19 +264,29 @@ public record WholeRecords(Path wal, long segmentBytes) {
   }
 
   private Optional<ByteBuffer> read(int timeline, long at, int length) throws IOException {
-    ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.nativeOrder());
+    int offset = (int) (at % PAGE);
+    if (last.timeline() != timeline || last.start() != at - offset) {
+      last = new Page(timeline, at - offset, load(timeline, at - offset));
+    }
+    return offset + length <= last.bytes().limit()
+        ? Optional.of(last.bytes().slice(offset, length).order(ByteOrder.nativeOrder()))
+        : Optional.empty();
+  }
+
+  /** Reads a page and the first bytes of the next one, as far as they exist. */
+  private ByteBuffer load(int timeline, long at) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(PAGE + RECORD_HEADER);
     // Files from before a fork have the number of an earlier timeline.
     for (int number = timeline; number > 0; number--) {
       Path file = wal.resolve(name(number, at / segmentBytes));
       try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-        return channel.read(bytes, at % segmentBytes) == length
-            ? Optional.of(bytes)
-            : Optional.empty();
+        channel.read(bytes, at % segmentBytes);
+        break;
       } catch (NoSuchFileException e) {
         // try the next lower timeline
       }
     }
-    return Optional.empty();
+    return bytes.flip();
   }
 
   private String name(int timeline, long segment) {

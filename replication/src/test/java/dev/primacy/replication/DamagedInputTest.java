@@ -26,16 +26,15 @@ class DamagedInputTest {
 
   @Test
   void walRecords() {
-    WholeRecords records = new WholeRecords(wal, SEGMENT);
     Lsn end = new Lsn(2L * SEGMENT - 100);
     Lsn highest = new Lsn(2L * SEGMENT); // the empty rest of a segment belongs to a WAL switch
     DamagedInput.feed(
         input -> {
           Files.write(wal.resolve("000000010000000000000001"), input);
-          records
+          new WholeRecords(wal, SEGMENT)
               .endBefore(1, end)
               .ifPresent(found -> assertThat(found.isAfter(highest)).isFalse());
-          var _ = records.continuesInNextSegment(1, new Lsn(SEGMENT + 40));
+          var _ = new WholeRecords(wal, SEGMENT).continuesInNextSegment(1, new Lsn(SEGMENT + 40));
         },
         segment(24),
         segment(5000));
