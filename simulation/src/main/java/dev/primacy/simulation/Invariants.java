@@ -82,6 +82,16 @@ final class Invariants {
 
   /** No standby is cloned for lack of data while its volume is only late. */
   static final class LateDataAreNotReplaced implements Invariant {
+    // A rebuild that was begun may have removed the data, even if another goal has followed.
+    private final SortedMap<NodeId, Long> begun = new TreeMap<>();
+
+    @Override
+    public void remembered(NodeId node, AgentMemory before, AgentMemory after) {
+      if (after.goal() instanceof Goal.Rebuild rebuild) {
+        begun.put(node, rebuild.order());
+      }
+    }
+
     @Override
     public void appended(
         World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
@@ -90,6 +100,7 @@ final class Invariants {
           && world.host(node).losses() == 0
           && world.host(node).byHand().isUnmounted()
           && !(world.agent(node).memory().goal() instanceof Goal.Rebuild)
+          && world.agent(node).memory().rebuilt() >= begun.getOrDefault(node, 0L)
           && world.agent(node).memory().token() != 0) {
         throw new InvariantViolation(getClass(), node + " is to be cloned, but has lost nothing");
       }
