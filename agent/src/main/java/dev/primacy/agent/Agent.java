@@ -23,6 +23,7 @@ import dev.primacy.fencing.LeaseWatchdog;
 import dev.primacy.metrics.AgentMetric;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.Metrics;
+import dev.primacy.monitor.AcknowledgedCommitProbe;
 import dev.primacy.monitor.ActivityInspector;
 import dev.primacy.postgres.DebianCluster;
 import dev.primacy.postgres.LocalServerSettings;
@@ -73,7 +74,8 @@ public final class Agent implements AutoCloseable {
           Thread.ofPlatform().name("redial").daemon().factory());
   private final HttpServer http;
   private final Optional<HttpServer> health;
-  private final PrimaryEvidence evidence;
+  private final PrimaryEvidence evidence = new PrimaryEvidence();
+  private final AcknowledgedCommitProbe commits;
   private final RefusalsByManagers refusals;
   private final CompletableFuture<End> ended = new CompletableFuture<>();
   private volatile Optional<AgentGauges.Told> last = Optional.empty();
@@ -89,7 +91,7 @@ public final class Agent implements AutoCloseable {
     this.settings = settings;
     Metrics metrics = Metrics.ofAgent(settings.cluster().name(), settings.node().name());
     LocalServerSettings postgres = settings.postgres();
-    evidence = new PrimaryEvidence(postgres);
+    commits = new AcknowledgedCommitProbe(postgres, evidence::committed);
     questions = new PeerProber(answered -> answer(link -> link.answer(answered)), metrics);
     inspections =
         new ActivityResponder(
@@ -157,7 +159,11 @@ public final class Agent implements AutoCloseable {
 
   private Optional<PatroniChecks> checks() {
     return last.filter(told -> System.nanoTime() - told.at() < REPORT_IS_OLD.toNanos())
-        .map(told -> new PatroniChecks(told.report(), evidence.standing(), evidence::isCurrent));
+        .map(told ->
+            new PatroniChecks(
+                told.report(),
+                evidence.standing(),
+                epoch -> evidence.isCurrent(epoch, commits::request)));
   }
 
   /** Repeats the report, because a renewed certificate does not show on an open connection. */
@@ -261,7 +267,7 @@ public final class Agent implements AutoCloseable {
     redial.shutdownNow();
     http.stop(0);
     health.ifPresent(port -> port.stop(0));
-    evidence.close();
+    commits.close();
     leases.close();
     server.close();
     promises.close();

@@ -2,8 +2,6 @@ package dev.primacy.agent;
 
 import dev.primacy.api.v1.NodeStanding;
 import dev.primacy.core.cluster.Epoch;
-import dev.primacy.monitor.AcknowledgedCommitProbe;
-import dev.primacy.postgres.LocalServerSettings;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -15,24 +13,19 @@ import java.util.concurrent.TimeUnit;
  * <p>The evidence is a commit that the standbys acknowledge. If commits are slow, a manager's
  * confirmation counts too: a load balancer must not cut off a primary that is only busy.
  */
-final class PrimaryEvidence implements AutoCloseable {
+final class PrimaryEvidence {
 
   private static final Duration FOR_COMMIT = Duration.ofMillis(500);
   // Each manager confirms about once a second.
   private static final Duration IN_ALL = Duration.ofSeconds(2);
-
-  private final AcknowledgedCommitProbe probe;
 
   // Guarded by this.
   private long committedAt = System.nanoTime();
   private long confirmedAt = committedAt;
   private NodeStanding standing = NodeStanding.getDefaultInstance();
 
-  PrimaryEvidence(LocalServerSettings postgres) {
-    probe = new AcknowledgedCommitProbe(postgres, this::committed);
-  }
-
-  private synchronized void committed(long begun) {
+  /** Takes the {@link System#nanoTime} at which an acknowledged commit began. */
+  synchronized void committed(long begun) {
     committedAt = begun;
     notifyAll();
   }
@@ -53,9 +46,9 @@ final class PrimaryEvidence implements AutoCloseable {
   }
 
   /** Waits for evidence that the primary of this epoch was not replaced. */
-  synchronized boolean isCurrent(Epoch epoch) {
+  synchronized boolean isCurrent(Epoch epoch, Runnable requestCommit) {
     long asked = System.nanoTime();
-    probe.request();
+    requestCommit.run();
     try {
       for (long left = IN_ALL.toNanos();
           left > 0;
@@ -72,10 +65,5 @@ final class PrimaryEvidence implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     return false;
-  }
-
-  @Override
-  public void close() {
-    probe.close();
   }
 }

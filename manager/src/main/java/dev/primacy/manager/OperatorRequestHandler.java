@@ -13,6 +13,7 @@ import dev.primacy.api.v1.HistoryRequest;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.OperatorServiceGrpc;
 import dev.primacy.api.v1.OrderRecord;
+import dev.primacy.api.v1.PingResponse;
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
 import dev.primacy.api.v1.RemoveNodeRequest;
@@ -230,19 +231,18 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
    */
   private void requireNewestLevel() {
     if (log.state().featureLevel() < AllClusters.NEWEST_LEVEL) {
-      peers
-          .ping()
-          .forEach((manager, answer) -> {
-            if (answer.filter(a -> a.getFeatureLevel() >= AllClusters.NEWEST_LEVEL).isEmpty()) {
-              throw Refusal.of(
-                      Reason.NOT_READY,
-                      "nothing was changed: first start %s with this version of Primacy"
-                          .formatted(manager))
-                  .toException();
-            }
-          });
+      peers.ping().forEach(OperatorRequestHandler::requireUpgraded);
       record(
           new Entry(new Entry.Change.RaiseFeatureLevel(AllClusters.NEWEST_LEVEL), audit.millis()));
+    }
+  }
+
+  static void requireUpgraded(ManagerId manager, Optional<PingResponse> answer) {
+    if (answer.filter(a -> a.getFeatureLevel() >= AllClusters.NEWEST_LEVEL).isEmpty()) {
+      throw Refusal.of(
+              Reason.NOT_READY,
+              "nothing was changed: first start %s with this version of Primacy".formatted(manager))
+          .toException();
     }
   }
 

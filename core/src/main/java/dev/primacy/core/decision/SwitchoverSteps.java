@@ -56,7 +56,7 @@ final class SwitchoverSteps {
   }
 
   /** The poolers pause last, so that their clients do not wait for the checkpoint. */
-  private static Decision awaitPoolers(ClusterView view, PreparingSwitchover move) {
+  static Decision awaitPoolers(ClusterView view, PreparingSwitchover move) {
     boolean failed = view.poolers().anyFailedFor() == move.index();
     if (view.poolers().allPausedFor() >= move.index() || (failed && move.order().isForShutdown())) {
       return new Commit(new ReplicatedCommand.StopPrimary(view.nextEpoch()));

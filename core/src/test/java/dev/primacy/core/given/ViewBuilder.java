@@ -29,6 +29,8 @@ public final class ViewBuilder {
 
   public static final MonoTime NOW = new MonoTime(1_000_000_000_000L);
 
+  private PoolerPause poolers = PoolerPause.NO_POOLERS;
+
   private final PrimaryBuilder primary = PrimaryBuilder.aPrimary().marker(1);
   private VerdictWithEvidence judgement = new VerdictWithEvidence(Verdict.HEALTHY, List.of());
   private long operationMillis;
@@ -162,7 +164,12 @@ public final class ViewBuilder {
         leaseEnds,
         acknowledged,
         List.of(),
-        PoolerPause.NO_POOLERS,
+        poolers,
         rules);
+  }
+
+  public ViewBuilder poolers(PoolerPause pause) {
+    poolers = pause;
+    return this;
   }
 }
