@@ -4,8 +4,12 @@ import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.OrderRecord;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.tls.ConnectionLimit;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.ServerTransportFilter;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
@@ -13,7 +17,10 @@ import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.net.InetSocketAddress;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -41,17 +48,19 @@ final class ApiPort {
 
   static NettyServerBuilder server(ManagerSettings settings, Consumer<OrderRecord> history) {
     Address address = settings.self().api();
+    Limiter limiter = new Limiter();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
                 new InetSocketAddress(address.host(), address.port()),
                 ConnectionSecurity.ofManager(settings.tls()))
             .bossEventLoopGroup(ACCEPTORS)
             .workerEventLoopGroup(CONNECTIONS)
-            .channelFactory(ApiPort::listener)
+            .channelFactory(() -> listener(limiter))
+            .addTransportFilter(limiter.afterHandshake())
             .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
             .maxConnectionIdle(IDLE_MINUTES, TimeUnit.MINUTES)
             // Finds callers whose host is gone.
-            .keepAliveTime(IDLE_MINUTES, TimeUnit.MINUTES)
+            .keepAliveTime(1, TimeUnit.MINUTES)
             .maxInboundMessageSize(LONGEST_MESSAGE)
             .maxConcurrentCallsPerConnection(CALLS_PER_CONNECTION)
             .flowControlWindow(FLOW_CONTROL_WINDOW)
@@ -63,6 +72,13 @@ final class ApiPort {
     return settings.tls().isPresent() ? builder.intercept(new CallerCheck()) : builder;
   }
 
+  /** Waits until the port's threads have written what they were given, or for a second. */
+  static void awaitWrites() {
+    for (EventExecutor thread : CONNECTIONS) {
+      boolean _ = thread.submit(() -> {}).awaitUninterruptibly(1, TimeUnit.SECONDS);
+    }
+  }
+
   private static EventLoopGroup threads(String name, int count) {
     return new MultiThreadIoEventLoopGroup(
         count,
@@ -70,27 +86,65 @@ final class ApiPort {
         NioIoHandler.newFactory());
   }
 
-  private static ServerChannel listener() {
+  private static ServerChannel listener(Limiter limiter) {
     ServerChannel listener = new NioServerSocketChannel();
-    listener.pipeline().addLast(new Limiter());
+    listener.pipeline().addLast(limiter);
     return listener;
   }
 
   /** Sees each connection before anything is read from it or allocated for it. */
+  @ChannelHandler.Sharable
   private static final class Limiter extends ChannelInboundHandlerAdapter {
-
-    private final ConnectionLimit limit = new ConnectionLimit("api", LOG::warn);
+    private final ConnectionLimit all =
+        new ConnectionLimit("api", TopologyPublisher.MOST_SUBSCRIBERS, LOG::warn);
+    // A handshake needs more memory than a subscriber, and no certificate.
+    private final ConnectionLimit handshakes = new ConnectionLimit("api", LOG::warn);
+    private final Set<InetSocketAddress> strangers = ConcurrentHashMap.newKeySet();
 
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // the listener cannot fail
     public void channelRead(ChannelHandlerContext context, Object accepted) {
       Channel connection = (Channel) accepted;
-      if (connection.remoteAddress() instanceof InetSocketAddress caller && limit.accepts(caller)) {
-        connection.closeFuture().addListener(_ -> limit.closed(caller));
+      if (connection.remoteAddress() instanceof InetSocketAddress caller && accepts(caller)) {
+        connection
+            .closeFuture()
+            .addListener(_ -> {
+              handshakeEnded(caller);
+              all.closed(caller);
+            });
         context.fireChannelRead(connection);
       } else {
         connection.unsafe().closeForcibly();
       }
+    }
+
+    private boolean accepts(InetSocketAddress caller) {
+      if (strangers.contains(caller) || !handshakes.accepts(caller)) {
+        return false;
+      }
+      if (!all.accepts(caller)) {
+        handshakes.closed(caller);
+        return false;
+      }
+      return strangers.add(caller);
+    }
+
+    private void handshakeEnded(InetSocketAddress caller) {
+      if (strangers.remove(caller)) {
+        handshakes.closed(caller);
+      }
+    }
+
+    ServerTransportFilter afterHandshake() {
+      return new ServerTransportFilter() {
+        @Override
+        public Attributes transportReady(Attributes transport) {
+          if (transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress caller) {
+            handshakeEnded(caller);
+          }
+          return transport;
+        }
+      };
     }
   }
 }

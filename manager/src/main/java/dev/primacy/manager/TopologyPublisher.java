@@ -17,9 +17,14 @@ import dev.primacy.core.control.TopologyBuilder;
 import dev.primacy.core.control.TopologySubscriber;
 import dev.primacy.manager.ControlLoop.Snapshot;
 import dev.primacy.wire.TopologyMapper;
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -42,7 +47,15 @@ import java.util.function.Supplier;
 final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBase
     implements AutoCloseable {
 
+  /** So two managers can serve 10,000. */
+  static final int MOST_SUBSCRIBERS = 6000;
+
   private static final long HEARTBEAT_MILLIS = 1000;
+  // Agents share the port's threads. Their messages wait for at most so many subscribers.
+  private static final int BATCH = 100;
+  // A subscriber with more unsent bytes gets nothing new.
+  private static final int UNSENT_BYTES = 1024;
+  private static final int UNKNOWN_CLUSTERS = 16;
 
   private final ManagerId self;
   private final Supplier<LogStatus> log;
@@ -52,6 +65,9 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
   private final ScheduledExecutorService pusher;
   // While the pushing thread is busy, any number of updates queues only one task.
   private final AtomicBoolean pushDue = new AtomicBoolean();
+
+  /** What a subscriber is sent, and its state afterwards. */
+  private record Update(List<WatchTopologyResponse> messages, TopologySubscriber after) {}
 
   TopologyPublisher(ManagerId self, Supplier<LogStatus> log) {
     this(self, log, pushingThread());
@@ -101,7 +117,41 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
 
   private void push() {
     pushDue.set(false); // cleared first, so that any later update queues another push
-    subscribers.forEach(s -> s.push(false));
+    send(subscribers, false);
+  }
+
+  /**
+   * Sends what is due; a changed lag only together with a heartbeat. A subscriber that does not
+   * read gets nothing. When it reads again, it gets the newest state.
+   */
+  private void send(Collection<Subscriber> receivers, boolean withHeartbeat) {
+    // Most subscribers are in the same state, so they share one update.
+    Map<TopologySubscriber, Update> updates = new HashMap<>();
+    int count = 0;
+    for (Subscriber subscriber : receivers) {
+      if (subscriber.reads()) {
+        subscriber.take(
+            updates.computeIfAbsent(subscriber.feed, feed -> update(feed, withHeartbeat)));
+      }
+      if (++count % BATCH == 0) {
+        ApiPort.awaitWrites();
+        updates.clear(); // the next batch gets the newest state
+      }
+    }
+  }
+
+  private Update update(TopologySubscriber feed, boolean withHeartbeat) {
+    List<WatchTopologyResponse> messages = new ArrayList<>();
+    TopologySubscriber after = feed;
+    for (ClusterTopology topology : feed.next(topologies, withHeartbeat)) {
+      messages.add(
+          WatchTopologyResponse.newBuilder().setTopology(TopologyMapper.of(topology)).build());
+      after = after.having(topology);
+    }
+    if (withHeartbeat) {
+      messages.add(heartbeat());
+    }
+    return new Update(messages, after);
   }
 
   @Override
@@ -127,13 +177,19 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
       answer.onError(unknown(request.getCluster()));
       return;
     }
+    if (subscribers.size() >= MOST_SUBSCRIBERS) {
+      answer.onError(
+          Status.RESOURCE_EXHAUSTED
+              .withDescription(
+                  "manager %s has %d subscribers already; use another manager"
+                      .formatted(self, MOST_SUBSCRIBERS))
+              .asException());
+      return;
+    }
     Subscriber subscriber =
         new Subscriber((ServerCallStreamObserver<WatchTopologyResponse>) answer, feed(request));
     subscribers.add(subscriber);
-    pusher.execute(() -> {
-      subscriber.push(true);
-      subscriber.beat();
-    });
+    pusher.execute(() -> send(List.of(subscriber), true));
   }
 
   /**
@@ -152,10 +208,20 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
   }
 
   private void beat() {
-    subscribers.forEach(s -> {
-      s.push(true);
-      s.beat();
-    });
+    send(subscribers, true);
+  }
+
+  private WatchTopologyResponse heartbeat() {
+    LogStatus status = log.get();
+    return WatchTopologyResponse.newBuilder()
+        .setHeartbeat(
+            TopologyHeartbeat.newBuilder()
+                .addAllManagers(
+                    status.hasCommittedMembers() ? OtherManagers.addresses(status) : List.of())
+                .setRevision(revision(status))
+                .setManager(self.name())
+                .setHasLeader(status.leader().isPresent()))
+        .build();
   }
 
   private Optional<ClusterTopology> find(String cluster) {
@@ -168,10 +234,12 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
     return UnknownClusterRefusal.named(cluster, topologies.keySet()).toException();
   }
 
-  private static TopologySubscriber feed(WatchTopologyRequest request) {
+  private TopologySubscriber feed(WatchTopologyRequest request) {
     SortedMap<ClusterId, ClusterTopology.Point> seen = new TreeMap<>();
     for (TopologyPoint point : request.getSeenList()) {
-      if (Names.isName(point.getCluster()) && point.getEpoch() >= 0) {
+      // A request may name thousands of clusters that do not exist.
+      boolean hasRoom = seen.size() < UNKNOWN_CLUSTERS || find(point.getCluster()).isPresent();
+      if (hasRoom && Names.isName(point.getCluster()) && point.getEpoch() >= 0) {
         seen.put(
             new ClusterId(point.getCluster()),
             new ClusterTopology.Point(new Epoch(point.getEpoch()), point.getRevision()));
@@ -193,6 +261,7 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
     Subscriber(ServerCallStreamObserver<WatchTopologyResponse> stream, TopologySubscriber feed) {
       this.stream = stream;
       this.feed = feed;
+      stream.setOnReadyThreshold(UNSENT_BYTES);
       stream.setOnCancelHandler(() -> subscribers.remove(this));
       stream.setOnReadyHandler(() -> {
         if (resumeDue.compareAndSet(false, true)) {
@@ -212,47 +281,16 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
 
     private void resume() {
       resumeDue.set(false);
-      push(false);
+      send(List.of(this), false);
     }
 
-    /**
-     * Sends what is due. A subscriber that does not read gets nothing; when it reads again, it gets
-     * the newest state.
-     */
-    void push(boolean refresh) {
-      if (!reads()) {
-        return;
-      }
-      for (ClusterTopology topology : feed.next(topologies, refresh)) {
-        if (!reads()) {
-          return;
-        }
-        stream.onNext(
-            WatchTopologyResponse.newBuilder().setTopology(TopologyMapper.of(topology)).build());
-        feed = feed.having(topology);
-      }
+    boolean reads() {
+      return subscribers.contains(this) && stream.isReady();
     }
 
-    private boolean reads() {
-      return stream.isReady() && !stream.isCancelled();
-    }
-
-    void beat() {
-      if (reads()) {
-        LogStatus status = log.get();
-        stream.onNext(
-            WatchTopologyResponse.newBuilder()
-                .setHeartbeat(
-                    TopologyHeartbeat.newBuilder()
-                        .addAllManagers(
-                            status.hasCommittedMembers()
-                                ? OtherManagers.addresses(status)
-                                : List.of())
-                        .setRevision(revision(status))
-                        .setManager(self.name())
-                        .setHasLeader(status.leader().isPresent()))
-                .build());
-      }
+    void take(Update update) {
+      update.messages().forEach(stream::onNext);
+      feed = update.after();
     }
   }
 }

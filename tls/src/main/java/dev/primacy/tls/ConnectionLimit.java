@@ -23,6 +23,7 @@ public final class ConnectionLimit {
   public static final int IN_ALL = 1500;
 
   private final String port;
+  private final int more;
   private final WarningLimit log;
   private final Map<InetAddress, Integer> open = new HashMap<>();
   private int all;
@@ -31,6 +32,12 @@ public final class ConnectionLimit {
    * @param port the name of the port for the log
    */
   public ConnectionLimit(String port, Consumer<String> log) {
+    this(port, 0, log);
+  }
+
+  /** Creates a limit that has room for {@code more} connections, before the port is crowded. */
+  public ConnectionLimit(String port, int more, Consumer<String> log) {
+    this.more = more;
     this.port = port;
     this.log = new WarningLimit(log);
   }
@@ -41,8 +48,8 @@ public final class ConnectionLimit {
    */
   public synchronized boolean accepts(InetSocketAddress caller) {
     int same = open.getOrDefault(caller.getAddress(), 0);
-    int most = all < CROWDED ? FROM_ONE_ADDRESS : FROM_ONE_ADDRESS_IF_CROWDED;
-    if (same >= most || all >= IN_ALL) {
+    int most = all < CROWDED + more ? FROM_ONE_ADDRESS : FROM_ONE_ADDRESS_IF_CROWDED;
+    if (same >= most || all >= IN_ALL + more) {
       log.accept(
           "the %s port refuses connections from %s, because too many are open"
               .formatted(port, caller.getAddress().getHostAddress()));
