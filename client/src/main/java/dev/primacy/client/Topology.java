@@ -48,8 +48,13 @@ public record Topology(
    *
    * @param address {@code host:port}
    * @param certain false while the primary is being replaced: it may be gone, or come back
+   * @param timelineEnds where the last eight timelines before its own ended, oldest first
    */
-  public record Primary(String node, String address, boolean certain) {}
+  public record Primary(
+      String node, String address, boolean certain, List<TimelineEnd> timelineEnds) {}
+
+  /** The WAL position, in bytes, at which the next timeline forked off from this one. */
+  public record TimelineEnd(long timeline, long lsn) {}
 
   /**
    * A node of the cluster.
@@ -73,6 +78,10 @@ public record Topology(
         .filter(Node::mayServeReads)
         .filter(node -> primary.filter(p -> p.node().equals(node.name())).isEmpty())
         .toList();
+  }
+
+  boolean isPrimaryAt(String address) {
+    return primary.filter(p -> p.address().equals(address)).isPresent();
   }
 
   /** Compares the epoch first: after a newer epoch was seen, no topology of an older one counts. */

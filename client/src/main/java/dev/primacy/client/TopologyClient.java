@@ -3,6 +3,7 @@ package dev.primacy.client;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.tls.TlsFiles;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -34,23 +35,28 @@ import java.util.regex.Pattern;
 public final class TopologyClient implements AutoCloseable {
 
   private final TopologyCache knowledge;
-  private final TopologyFollower watcher;
+  private final List<TopologyFollower> followers = new ArrayList<>();
+  private final ScheduledThreadPoolExecutor thread;
   private final ExecutorService listening;
 
   private TopologyClient(Builder settings) {
     knowledge = new TopologyCache(System::nanoTime);
     listening = Executors.newCachedThreadPool(daemons("primacy-listener"));
-    ScheduledThreadPoolExecutor thread =
+    thread =
         new ScheduledThreadPoolExecutor(
             1, daemons("primacy-topology"), new ThreadPoolExecutor.DiscardPolicy());
-    watcher =
-        new TopologyFollower(
-            settings.cluster,
-            settings.silence,
-            ConnectionSecurity.toManager(settings.tls),
-            knowledge,
-            new ManagerRotation(settings.managers, settings.longestPause, new Random()),
-            thread);
+    List<String> inUse = new ArrayList<>();
+    for (int i = 0; i < settings.subscriptions; i++) {
+      followers.add(
+          new TopologyFollower(
+              settings.cluster,
+              settings.silence,
+              ConnectionSecurity.toManager(settings.tls),
+              knowledge,
+              new ManagerRotation(settings.managers, settings.longestPause, new Random()),
+              thread,
+              inUse));
+    }
   }
 
   /**
@@ -74,12 +80,12 @@ public final class TopologyClient implements AutoCloseable {
 
   /** The manager that currently confirms what the client knows; empty while none does. */
   public Optional<String> manager() {
-    return watcher.manager();
+    return followers.stream().flatMap(follower -> follower.manager().stream()).findFirst();
   }
 
   /** Why the client left the last manager, for people. */
   public Optional<String> trouble() {
-    return watcher.trouble();
+    return followers.stream().flatMap(follower -> follower.trouble().stream()).findFirst();
   }
 
   /**
@@ -117,11 +123,14 @@ public final class TopologyClient implements AutoCloseable {
   @Override
   public void close() {
     knowledge.close("the client is closed");
-    watcher.stop();
+    thread.execute(() -> {
+      followers.forEach(TopologyFollower::stop);
+      thread.shutdownNow();
+    });
     listening.shutdown();
   }
 
-  private static ThreadFactory daemons(String name) {
+  static ThreadFactory daemons(String name) {
     AtomicInteger count = new AtomicInteger();
     return task -> {
       Thread thread = new Thread(task, name + "-" + count.incrementAndGet());
@@ -148,6 +157,7 @@ public final class TopologyClient implements AutoCloseable {
     private Optional<TlsFiles> tls = Optional.empty();
     private Duration silence = Duration.ofSeconds(3);
     private Duration longestPause = Duration.ofSeconds(5);
+    private int subscriptions = 1;
 
     private Builder(List<String> managers) {
       if (managers.isEmpty()) {
@@ -185,6 +195,15 @@ public final class TopologyClient implements AutoCloseable {
       return this;
     }
 
+    /**
+     * Listens to two managers at a time. If one of them falls silent together with the primary, the
+     * client still learns of the new primary at once.
+     */
+    public Builder twoManagers() {
+      subscriptions = 2;
+      return this;
+    }
+
     /** Sets the longest pause between attempts while no manager answers. */
     public Builder longestPause(Duration limit) {
       longestPause = limit;
@@ -194,7 +213,7 @@ public final class TopologyClient implements AutoCloseable {
     /** Starts the client, and returns at once. */
     public TopologyClient connect() {
       TopologyClient client = new TopologyClient(this);
-      client.watcher.start();
+      client.followers.forEach(TopologyFollower::start);
       return client;
     }
   }

@@ -6,6 +6,9 @@ import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
 import io.grpc.ChannelCredentials;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +27,8 @@ final class TopologyFollower implements TopologySubscription.Owner {
   private final TopologyCache knowledge;
   private final ManagerRotation itinerary;
   private final ScheduledExecutorService thread;
+  private final List<String> inUse;
+  private final Map<String, Topology> received = new HashMap<>();
 
   private @Nullable TopologySubscription stream;
   private long heardAtNanos;
@@ -36,6 +41,7 @@ final class TopologyFollower implements TopologySubscription.Owner {
   /**
    * @param silence how long a manager may send nothing before the client leaves it; one that has no
    *     leader or is behind is left after twice that time
+   * @param inUse the managers at which the followers of this thread have subscriptions
    */
   TopologyFollower(
       Optional<String> cluster,
@@ -43,7 +49,9 @@ final class TopologyFollower implements TopologySubscription.Owner {
       ChannelCredentials credentials,
       TopologyCache knowledge,
       ManagerRotation itinerary,
-      ScheduledExecutorService thread) {
+      ScheduledExecutorService thread,
+      List<String> inUse) {
+    this.inUse = inUse;
     this.cluster = cluster;
     this.silenceNanos = silence.toNanos();
     this.credentials = credentials;
@@ -59,14 +67,12 @@ final class TopologyFollower implements TopologySubscription.Owner {
         thread.scheduleWithFixedDelay(guarded(this::check), period, period, TimeUnit.NANOSECONDS);
   }
 
+  /** Ends the subscription for good. Only the follower's thread may call this. */
   void stop() {
-    thread.execute(() -> {
-      if (stream != null) {
-        stream.end();
-        stream = null;
-      }
-      thread.shutdownNow();
-    });
+    if (stream != null) {
+      stream.end();
+      stream = null;
+    }
   }
 
   /** The manager that currently confirms what the client knows. */
@@ -93,13 +99,15 @@ final class TopologyFollower implements TopologySubscription.Owner {
     heardAtNanos = System.nanoTime();
     vouchedAtNanos = heardAtNanos;
     vouching = false;
+    String next = itinerary.next();
+    if (inUse.contains(next)) {
+      next = itinerary.next();
+    }
+    inUse.add(next);
+    received.clear();
     stream =
         TopologySubscription.open(
-            itinerary.next(),
-            credentials,
-            request.build(),
-            this,
-            task -> thread.execute(guarded(task)));
+            next, credentials, request.build(), this, task -> thread.execute(guarded(task)));
   }
 
   @Override
@@ -110,7 +118,9 @@ final class TopologyFollower implements TopologySubscription.Owner {
     heardAtNanos = System.nanoTime();
     switch (response.getEventCase()) {
       case TOPOLOGY -> {
-        knowledge.learn(TopologyMessageReader.read(response.getTopology()));
+        Topology topology = TopologyMessageReader.read(response.getTopology());
+        received.put(topology.cluster(), topology);
+        passOn(from, topology);
         if (vouching) {
           vouch(from);
         }
@@ -118,6 +128,7 @@ final class TopologyFollower implements TopologySubscription.Owner {
       case HEARTBEAT -> {
         vouching = vouches(response.getHeartbeat());
         if (vouching) {
+          received.values().forEach(topology -> passOn(from, topology));
           itinerary.learn(response.getHeartbeat().getManagersList());
           vouch(from);
         } else {
@@ -132,6 +143,15 @@ final class TopologyFollower implements TopologySubscription.Owner {
   public void ended(TopologySubscription which, String why) {
     if (which == stream) {
       leave(which, why);
+    }
+  }
+
+  /** Each manager observes the standbys by itself. Only the oldest subscription's view counts. */
+  private void passOn(TopologySubscription from, Topology told) {
+    boolean isNewer =
+        knowledge.of(told.cluster()).map(known -> known.topology().isOlderThan(told)).orElse(true);
+    if (isNewer || inUse.get(0).equals(from.manager())) {
+      knowledge.learn(told);
     }
   }
 
@@ -164,6 +184,7 @@ final class TopologyFollower implements TopologySubscription.Owner {
     manager = Optional.empty();
     stream = null;
     present.end();
+    inUse.remove(present.manager());
     var unused =
         thread.schedule(guarded(this::hop), itinerary.pause().toMillis(), TimeUnit.MILLISECONDS);
   }

@@ -24,7 +24,10 @@ final class TopologyMessageReader {
     return new Topology.Primary(
         told.getPrimary().getNode(),
         told.getPrimary().getAddress(),
-        told.getPrimary().getCertain());
+        told.getPrimary().getCertain(),
+        told.getPrimary().getTimelineEndsList().stream()
+            .map(end -> new Topology.TimelineEnd(end.getTimeline(), end.getLsn()))
+            .toList());
   }
 
   private static Topology.Node node(TopologyNode node) {

@@ -2,6 +2,7 @@ package dev.primacy.client;
 
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.Role;
+import dev.primacy.api.v1.TimelineEnd;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.TopologyPrimary;
 
@@ -28,7 +29,9 @@ public final class TopologyMessageWriter {
                 TopologyPrimary.newBuilder()
                     .setNode(primary.node())
                     .setAddress(primary.address())
-                    .setCertain(primary.certain())));
+                    .setCertain(primary.certain())
+                    .addAllTimelineEnds(
+                        primary.timelineEnds().stream().map(TopologyMessageWriter::end).toList())));
     topology.nodes().forEach(node -> message.addNodes(node(node, topology)));
     return message.build();
   }
@@ -57,5 +60,9 @@ public final class TopologyMessageWriter {
       case STOPPING_PRIMARY -> Phase.PHASE_STOPPING_PRIMARY;
       case UNKNOWN -> Phase.PHASE_UNSPECIFIED;
     };
+  }
+
+  private static TimelineEnd end(Topology.TimelineEnd end) {
+    return TimelineEnd.newBuilder().setTimeline(end.timeline()).setLsn(end.lsn()).build();
   }
 }

@@ -24,7 +24,7 @@ class KnowledgeTest {
         epoch,
         revision,
         Topology.Phase.STEADY,
-        Optional.of(new Topology.Primary(primary, primary + ":5432", true)),
+        Optional.of(new Topology.Primary(primary, primary + ":5432", true, List.of())),
         List.of());
   }
 

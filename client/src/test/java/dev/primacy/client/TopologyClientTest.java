@@ -71,7 +71,8 @@ class TopologyClientTest {
 
     assertThat(told.revision()).isEqualTo(40);
     assertThat(told.phase()).isEqualTo(Topology.Phase.STEADY);
-    assertThat(told.primary()).contains(new Topology.Primary("n1", "n1.example:5432", true));
+    assertThat(told.primary())
+        .contains(new Topology.Primary("n1", "n1.example:5432", true, List.of()));
     assertThat(told.readableStandbys()).extracting(Topology.Node::name).containsExactly("n2");
     assertThat(told.nodes().get(0).lagBytes()).isEmpty();
     assertThat(told.nodes().get(1).lagBytes()).hasValue(7);
@@ -295,5 +296,22 @@ class TopologyClientTest {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  @Test
+  void withTwoManagersTheSilenceOfOneCostsNoTime() throws Exception {
+    ScriptedPeer m1 = manager();
+    ScriptedPeer m2 = manager();
+    TopologyClient client =
+        client(
+            TopologyClient.at(m1.address(), m2.address())
+                .silence(Duration.ofHours(1))
+                .twoManagers());
+    await().atMost(LONG).until(() -> m1.requests().size() == 1 && m2.requests().size() == 1);
+
+    m1.say(topology(2, 20, "n1"));
+    reached(client, 2);
+    m2.say(topology(3, 30, "n2"));
+    reached(client, 3);
   }
 }

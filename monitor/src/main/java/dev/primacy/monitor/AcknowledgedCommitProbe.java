@@ -21,7 +21,9 @@ import org.jspecify.annotations.Nullable;
 public final class AcknowledgedCommitProbe implements AutoCloseable {
 
   private static final String COMMIT =
-      "select set_config('synchronous_commit', 'on', true), pg_logical_emit_message(true, 'primacy', '')";
+      "select set_config('synchronous_commit', 'on', true),"
+          + " set_config('client_min_messages', 'warning', false),"
+          + " pg_logical_emit_message(true, 'primacy', '')";
 
   private final LocalServerSettings config;
   private final LongConsumer acknowledged;

@@ -1,9 +1,11 @@
 package dev.primacy.wire;
 
 import dev.primacy.api.v1.Role;
+import dev.primacy.api.v1.TimelineEnd;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.TopologyPrimary;
 import dev.primacy.core.cluster.ClusterTopology;
+import dev.primacy.core.cluster.Position;
 
 /** Converts a topology to the API message for subscribers. */
 public final class TopologyMapper {
@@ -25,7 +27,9 @@ public final class TopologyMapper {
                 TopologyPrimary.newBuilder()
                     .setNode(p.node().name())
                     .setAddress(p.address())
-                    .setCertain(p.certain())));
+                    .setCertain(p.certain())
+                    .addAllTimelineEnds(
+                        p.timelineEnds().stream().map(TopologyMapper::end).toList())));
     for (ClusterTopology.Member member : topology.nodes()) {
       TopologyNode.Builder node =
           TopologyNode.newBuilder()
@@ -42,5 +46,12 @@ public final class TopologyMapper {
 
   private static boolean isPrimary(ClusterTopology topology, ClusterTopology.Member member) {
     return topology.primary().filter(p -> p.node().equals(member.node())).isPresent();
+  }
+
+  private static TimelineEnd end(Position fork) {
+    return TimelineEnd.newBuilder()
+        .setTimeline(fork.timeline().number())
+        .setLsn(fork.lsn().value())
+        .build();
   }
 }

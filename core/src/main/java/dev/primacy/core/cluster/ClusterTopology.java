@@ -60,8 +60,10 @@ public record ClusterTopology(
    * The primary of the last confirmed epoch.
    *
    * @param certain whether it is still to be primary: no change of primary has begun
+   * @param timelineEnds where the last timelines before its own ended, oldest first
    */
-  public record Primary(NodeId node, String address, boolean certain) {}
+  public record Primary(
+      NodeId node, String address, boolean certain, List<Position> timelineEnds) {}
 
   /**
    * A node of the cluster.

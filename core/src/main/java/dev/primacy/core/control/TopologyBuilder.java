@@ -9,6 +9,7 @@ import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Operation.PreparingSwitchover;
 import dev.primacy.core.cluster.Operation.Steady;
+import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.Reign;
 import dev.primacy.core.decision.ClusterView;
 import dev.primacy.core.node.ObservedServer;
@@ -22,6 +23,8 @@ import java.util.OptionalLong;
  * The manager's own observations can only exclude nodes from reads, or add a lag.
  */
 public final class TopologyBuilder {
+
+  private static final int TIMELINE_ENDS = 8;
 
   private TopologyBuilder() {}
 
@@ -43,7 +46,12 @@ public final class TopologyBuilder {
   private static ClusterTopology.Primary primary(ClusterState state, Reign reign) {
     String address =
         state.nodes().find(reign.primary()).map(n -> n.settings().address()).orElse("");
-    return new ClusterTopology.Primary(reign.primary(), address, isCertain(state));
+    List<Position> ends = reign.lineage().branches();
+    return new ClusterTopology.Primary(
+        reign.primary(),
+        address,
+        isCertain(state),
+        ends.subList(Math.max(0, ends.size() - TIMELINE_ENDS), ends.size()));
   }
 
   /** Whether the primary stays: it has not been ordered to stop, and no failover has begun. */

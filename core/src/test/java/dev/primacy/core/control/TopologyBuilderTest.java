@@ -45,7 +45,7 @@ class TopologyBuilderTest {
     assertThat(topology.epoch()).isEqualTo(new Epoch(1));
     assertThat(topology.begun()).isEqualTo(new Epoch(1));
     assertThat(topology.primary())
-        .contains(new ClusterTopology.Primary(new NodeId("n1"), address("n1"), true));
+        .contains(new ClusterTopology.Primary(new NodeId("n1"), address("n1"), true, List.of()));
   }
 
   @Test
@@ -92,7 +92,7 @@ class TopologyBuilderTest {
     assertThat(topology.epoch()).isEqualTo(new Epoch(1));
     assertThat(topology.begun()).isEqualTo(new Epoch(begun));
     assertThat(topology.primary())
-        .contains(new ClusterTopology.Primary(new NodeId("n1"), address("n1"), false));
+        .contains(new ClusterTopology.Primary(new NodeId("n1"), address("n1"), false, List.of()));
   }
 
   @Test
@@ -101,7 +101,13 @@ class TopologyBuilderTest {
     assertThat(topology.phase()).isEqualTo(Phase.STEADY);
     assertThat(topology.epoch()).isEqualTo(new Epoch(2));
     assertThat(topology.primary())
-        .contains(new ClusterTopology.Primary(new NodeId("n2"), address("n2"), true));
+        .hasValueSatisfying(primary -> {
+          assertThat(primary.address()).isEqualTo(address("n2"));
+          assertThat(primary.certain()).isTrue();
+          assertThat(primary.timelineEnds())
+              .extracting(end -> end.timeline().number())
+              .containsExactly(1);
+        });
   }
 
   static Stream<Arguments> reads() {

@@ -176,7 +176,8 @@ class TopologySubscriberTest {
         new Epoch(epoch),
         revision,
         Phase.STEADY,
-        Optional.of(new ClusterTopology.Primary(new NodeId("n1"), "n1.example:5432", true)),
+        Optional.of(
+            new ClusterTopology.Primary(new NodeId("n1"), "n1.example:5432", true, List.of())),
         List.of());
   }
 

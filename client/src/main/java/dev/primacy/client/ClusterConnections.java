@@ -1,0 +1,212 @@
+package dev.primacy.client;
+
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.postgresql.Driver;
+import org.postgresql.PGProperty;
+
+/** Opens connections as the topology of a cluster says, and cuts them when their epoch is over. */
+final class ClusterConnections implements AutoCloseable {
+  static final Duration RETRY_PAUSE = Duration.ofMillis(100);
+
+  private static final System.Logger LOG = System.getLogger(PrimacyDataSource.class.getName());
+  // The driver blocks on a silent host, also while it closes a connection with TLS.
+  private static final Executor THREADS =
+      Executors.newCachedThreadPool(TopologyClient.daemons("primacy-jdbc"));
+
+  private final TopologyClient managers;
+  private final String cluster;
+  private final Map<Connection, RoutedConnection> open = new ConcurrentHashMap<>();
+  // One for each call that waits. It gets a permit when something has changed.
+  private final Set<Semaphore> waiting = ConcurrentHashMap.newKeySet();
+  private volatile boolean closed;
+
+  ClusterConnections(TopologyClient managers, String cluster) {
+    this.managers = managers;
+    this.cluster = cluster;
+    var unused = managers.listen(topology -> changed());
+  }
+
+  private void changed() {
+    open.values().forEach(this::cutIfOutdated);
+    waiting.forEach(Semaphore::release);
+  }
+
+  /** Waits for a server of this kind, and connects to it. */
+  RoutedConnection open(ServerChoice choice, Properties login, Duration limit) throws SQLException {
+    long deadline = System.nanoTime() + limit.toNanos();
+    Semaphore news = new Semaphore(0);
+    waiting.add(news);
+    SQLException last = null;
+    try {
+      while (!closed && deadline - System.nanoTime() > 0) {
+        Optional<KnownTopology> known = managers.known(cluster);
+        for (String address : known.map(choice::addresses).orElse(List.of())) {
+          try {
+            Topology topology = known.orElseThrow().topology();
+            Connection jdbc =
+                await(
+                    dial(address, topology, login), () -> offers(choice, address), news, deadline);
+            RoutedConnection connection =
+                new RoutedConnection(jdbc, address, topology, choice, login);
+            open.put(jdbc, connection);
+            if (!cutIfOutdated(connection)) {
+              return connection;
+            }
+          } catch (SQLException e) {
+            if (!isTemporary(e)) {
+              throw e;
+            }
+            last = e;
+          }
+        }
+        news.drainPermits();
+        if (isNewest(known)) {
+          var unused = news.tryAcquire(RETRY_PAUSE.toNanos(), TimeUnit.NANOSECONDS);
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new SQLException("interrupted while waiting for cluster " + cluster, "57014", e);
+    } finally {
+      waiting.remove(news);
+    }
+    throw new SQLTransientConnectionException(
+        "cluster %s: found no %s within %d s; %s"
+            .formatted(cluster, choice, limit.toSeconds(), situation()),
+        "08001",
+        last);
+  }
+
+  private boolean isNewest(Optional<KnownTopology> known) {
+    return known
+        .map(KnownTopology::topology)
+        .equals(managers.known(cluster).map(KnownTopology::topology));
+  }
+
+  private String situation() {
+    if (closed) {
+      return "the data source is closed";
+    }
+    return managers.manager().isPresent()
+        ? "to see why: primacy status " + cluster
+        : "no manager tells its topology (" + managers.trouble().orElse("no answer yet") + ")";
+  }
+
+  /** Whether the server is gone, full, stops or starts. 08004 is a login that cannot work. */
+  static boolean isTemporary(SQLException e) {
+    String state = String.valueOf(e.getSQLState());
+    return (state.startsWith("08") && !state.equals("08004"))
+        || state.startsWith("57P0")
+        || state.equals("53300");
+  }
+
+  private static CompletableFuture<Connection> dial(
+      String address, Topology topology, Properties login) {
+    Properties properties = (Properties) login.clone();
+    // A former primary may be a standby before this process hears of it.
+    PGProperty.TARGET_SERVER_TYPE.set(
+        properties, topology.isPrimaryAt(address) ? "primary" : "any");
+    String database =
+        URLEncoder.encode(
+            login.getProperty(PGProperty.PG_DBNAME.getName(), ""), StandardCharsets.UTF_8);
+    String url = "jdbc:postgresql://" + address + "/" + database;
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            return Objects.requireNonNull(new Driver().connect(url, properties));
+          } catch (SQLException e) {
+            throw new CompletionException(e);
+          }
+        },
+        THREADS);
+  }
+
+  /** Waits for an attempt to connect, but only as long as its server is wanted. */
+  private static Connection await(
+      CompletableFuture<Connection> attempt,
+      BooleanSupplier isWanted,
+      Semaphore news,
+      long deadline)
+      throws SQLException, InterruptedException {
+    var unused = attempt.whenComplete((connection, failure) -> news.release());
+    boolean taken = false;
+    try {
+      while (!attempt.isDone()) {
+        if (!isWanted.getAsBoolean()
+            || !news.tryAcquire(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+          throw new SQLException("the server did not answer", "08001");
+        }
+      }
+      taken = true;
+      return attempt.join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof SQLException refusal ? refusal : new SQLException(e.getCause());
+    } finally {
+      if (!taken) {
+        var unusedLater = attempt.thenAccept(ClusterConnections::cut);
+      }
+    }
+  }
+
+  /** Whether a new connection could lead to this address now. */
+  boolean offers(ServerChoice choice, String address) {
+    return !closed
+        && managers
+            .known(cluster)
+            .filter(known -> choice.addresses(known).contains(address))
+            .isPresent();
+  }
+
+  private boolean cutIfOutdated(RoutedConnection connection) {
+    boolean outdated =
+        closed
+            || managers
+                .known(cluster)
+                .map(KnownTopology::topology)
+                .filter(connection::isOutdatedBy)
+                .isPresent();
+    if (outdated && open.remove(connection.jdbc()) != null) {
+      cut(connection.jdbc());
+    }
+    return outdated;
+  }
+
+  private static void cut(Connection jdbc) {
+    try {
+      jdbc.abort(THREADS);
+    } catch (SQLException e) {
+      LOG.log(System.Logger.Level.WARNING, "cannot cut a connection", e);
+    }
+  }
+
+  /** Forgets a connection that its user closes. */
+  void forget(RoutedConnection connection) {
+    open.remove(connection.jdbc());
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    managers.close();
+    changed();
+  }
+}

@@ -1,0 +1,90 @@
+package dev.primacy.client;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLWarning;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.PGConnection;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.core.TransactionState;
+import org.postgresql.util.PSQLWarning;
+
+/** The connection that an application gets. It passes nearly all calls on to the driver's. */
+record ConnectionProxy(
+    RoutedConnection connection, ClusterConnections cluster, boolean tracksCommits)
+    implements InvocationHandler {
+  Connection create() {
+    return (Connection)
+        Proxy.newProxyInstance(
+            ConnectionProxy.class.getClassLoader(),
+            new Class<?>[] {Connection.class, PGConnection.class},
+            this);
+  }
+
+  @Override
+  @SuppressWarnings("ReferenceEquality") // a connection equals only itself
+  public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
+    return switch (method.getName()) {
+      case "equals" -> proxy == arguments[0];
+      // So a pool replaces its connections to a standby that has fallen behind.
+      case "isValid" ->
+          cluster.offers(connection.choice(), connection.address())
+              && connection.jdbc().isValid((int) arguments[0]);
+      case "commit" -> {
+        commit();
+        yield null;
+      }
+      case "close", "abort" -> {
+        cluster.forget(connection);
+        yield passOn(method, arguments);
+      }
+      default -> passOn(method, arguments);
+    };
+  }
+
+  private @Nullable Object passOn(Method method, Object[] arguments) throws Throwable {
+    try {
+      return method.invoke(connection.jdbc(), arguments);
+    } catch (InvocationTargetException e) {
+      throw e.getTargetException();
+    }
+  }
+
+  private void commit() throws SQLException {
+    Connection jdbc = connection.jdbc();
+    boolean isOpen =
+        jdbc.unwrap(BaseConnection.class).getTransactionState() == TransactionState.OPEN;
+    Optional<TransactionIdentity> transaction =
+        tracksCommits && isOpen ? TransactionIdentity.of(jdbc) : Optional.empty();
+    jdbc.clearWarnings();
+    try {
+      jdbc.commit();
+      failIfWaitWasCancelled(jdbc.getWarnings());
+    } catch (SQLException e) {
+      if (!jdbc.isClosed() && !ClusterConnections.isTemporary(e)) {
+        throw e; // the server has refused it
+      }
+      throw new UnansweredCommitException(
+          e,
+          limit ->
+              transaction.isPresent()
+                  ? transaction.get().outcome(cluster, connection.login(), limit)
+                  : CommitOutcome.UNKNOWN);
+    }
+  }
+
+  /** PostgreSQL calls such a commit successful, although no standby may have it. */
+  private static void failIfWaitWasCancelled(@Nullable SQLWarning first) throws SQLException {
+    for (SQLWarning warning = first; warning != null; warning = warning.getNextWarning()) {
+      if (warning instanceof PSQLWarning told
+          && "SyncRepWaitForLSN".equals(told.getServerErrorMessage().getRoutine())) {
+        throw new SQLException(warning.getMessage(), "08007");
+      }
+    }
+  }
+}

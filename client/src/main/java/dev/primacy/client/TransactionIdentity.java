@@ -1,0 +1,105 @@
+package dev.primacy.client;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Identifies a transaction across failovers (decision 0024). Its ID alone does not: a new primary
+ * that has never heard of a transaction gives the same ID to another one.
+ *
+ * @param lsn a WAL position after the transaction's changes, and not after its commit record
+ */
+record TransactionIdentity(long id, long timeline, long lsn) {
+  private static final String TIMELINE =
+      "('x' || left(pg_walfile_name(pg_current_wal_insert_lsn()), 8))::bit(32)::bigint";
+
+  /** Identifies the open transaction; empty if it has written nothing. */
+  static Optional<TransactionIdentity> of(Connection jdbc) throws SQLException {
+    try (PreparedStatement select =
+            jdbc.prepareStatement(
+                "select pg_current_xact_id_if_assigned()::text::bigint, "
+                    + TIMELINE
+                    + ", pg_current_wal_insert_lsn() - '0/0'");
+        ResultSet row = select.executeQuery()) {
+      row.next();
+      return row.getLong(1) == 0
+          ? Optional.empty()
+          : Optional.of(new TransactionIdentity(row.getLong(1), row.getLong(2), row.getLong(3)));
+    }
+  }
+
+  CommitOutcome outcome(ClusterConnections cluster, Properties login, Duration limit)
+      throws SQLException {
+    long deadline = System.nanoTime() + limit.toNanos();
+    for (long left = limit.toNanos(); left > 0; left = deadline - System.nanoTime()) {
+      try {
+        RoutedConnection primary =
+            cluster.open(ServerChoice.PRIMARY, login, Duration.ofNanos(left));
+        try (Connection jdbc = primary.jdbc();
+            Statement statement = jdbc.createStatement()) {
+          long millis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
+          jdbc.setNetworkTimeout(
+              Runnable::run, (int) Math.max(1, Math.min(millis, Integer.MAX_VALUE)));
+          CommitOutcome seen = ask(statement, primary.topology().primary().orElseThrow());
+          if (seen != CommitOutcome.UNKNOWN && isAcknowledged(statement)) {
+            return seen;
+          }
+        } finally {
+          cluster.forget(primary);
+        }
+      } catch (SQLException e) {
+        if (!ClusterConnections.isTemporary(e)) {
+          throw e;
+        }
+      }
+      LockSupport.parkNanos(ClusterConnections.RETRY_PAUSE.toNanos());
+    }
+    return CommitOutcome.UNKNOWN;
+  }
+
+  private CommitOutcome ask(Statement statement, Topology.Primary primary) throws SQLException {
+    // A primary never starts again on its timeline, so an ID is unique there.
+    if (Long.parseLong(select(statement, TIMELINE)) != timeline) {
+      Optional<Topology.TimelineEnd> end =
+          primary.timelineEnds().stream().filter(ended -> ended.timeline() == timeline).findAny();
+      if (end.isEmpty()) {
+        return CommitOutcome.UNKNOWN;
+      }
+      if (end.get().lsn() <= lsn) {
+        return CommitOutcome.NOT_COMMITTED;
+      }
+    }
+    return switch (select(statement, "pg_xact_status('" + id + "')")) {
+      case "committed" -> CommitOutcome.COMMITTED;
+      case "aborted" -> CommitOutcome.NOT_COMMITTED;
+      default -> CommitOutcome.UNKNOWN;
+    };
+  }
+
+  /**
+   * Makes a commit that waits for the standbys. If the session of a commit was ended during that
+   * wait, PostgreSQL calls it committed although no standby may have it.
+   */
+  private static boolean isAcknowledged(Statement statement) throws SQLException {
+    statement.execute(
+        "select set_config('synchronous_commit', 'on', true),"
+            + " set_config('client_min_messages', 'warning', false),"
+            + " pg_logical_emit_message(true, 'primacy', '')");
+    return statement.getWarnings() == null; // a cancelled wait succeeds with a warning
+  }
+
+  private static String select(Statement statement, String expression) throws SQLException {
+    try (ResultSet row = statement.executeQuery("select " + expression)) {
+      row.next();
+      return String.valueOf(row.getString(1));
+    }
+  }
+}
