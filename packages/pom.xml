@@ -155,7 +155,7 @@
               </entries>
               <afterInstallation><script>sh /usr/share/primacy/lib/after-install</script></afterInstallation>
               <beforeRemoval><script>[ "$1" != 0 ] || systemctl disable --now primacy-agent primacy-manager || true
-[ "$1" != 0 ] || systemctl stop 'primacy-pooler@*' || true</script></beforeRemoval>
+[ "$1" != 0 ] || systemctl stop 'primacy-pooler@*' 'primacy-virtual-ip@*' || true</script></beforeRemoval>
               <afterRemoval><script>[ "$1" != 0 ] || rm -rf /usr/share/primacy</script></afterRemoval>
             </configuration>
           </execution>

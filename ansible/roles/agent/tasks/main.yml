@@ -40,6 +40,14 @@
   register: primacy_agent
   when: primacy_is_installed
 
+- name: Start the holder of the virtual IP address
+  ansible.builtin.systemd:
+    name: "{{ item }}"
+    enabled: true
+    state: started
+  loop: "{{ primacy_virtual_ip_units }}"
+  when: primacy_is_installed
+
 - name: Wait until a failover would work
   ansible.builtin.include_role:
     name: primacy.postgresql.host

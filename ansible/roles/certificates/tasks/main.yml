@@ -51,6 +51,7 @@
     path: /etc/primacy/tls
     state: directory
     mode: "0755"
+  when: "'roots.pem' not in primacy_found.stdout | default('')"
 
 - name: Copy the trusted authorities
   ansible.builtin.copy:

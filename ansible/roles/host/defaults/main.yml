@@ -11,3 +11,4 @@ primacy_certificates: "{{ inventory_dir }}/primacy-tls"
 primacy_command: primacy
 primacy_patience: 300
 primacy_plain_health: false
+primacy_virtual_ip: ""

@@ -59,3 +59,9 @@ argument_specs:
         description: Whether port 8008 answers the health checks of load balancers without TLS. The metrics are then on port 8009.
         type: bool
         default: false
+      primacy_virtual_ip:
+        description: >-
+          An unused IPv4 address in the subnet of the nodes, which the primary's host holds. Before you change or remove it, run
+          `systemctl disable --now primacy-virtual-ip@ADDRESS` on each node.
+        type: str
+        default: ""

@@ -1,7 +1,11 @@
 ---
-- name: Look at the address and the certificates of the host
+# One question instead of many, because each task on a host takes about a second.
+- name: Look at the address, the certificates and the programs of the host
   ansible.builtin.shell:
-    cmd: getent ahosts {{ primacy_address | quote }}; ls /etc/primacy/tls/roots.pem /usr/bin/primacy; true
+    cmd: >-
+      getent ahosts {{ primacy_address | quote }};
+      ls /etc/primacy/tls/roots.pem /usr/bin/primacy /usr/bin/arping /etc/postgresql-common/createcluster.d/primacy.conf
+      /usr/lib/postgresql/{{ primacy_postgresql_version }}/bin/postgres; true
   register: primacy_found
   changed_when: false
   check_mode: false
@@ -25,36 +29,39 @@
     path: /etc/postgresql-common/createcluster.d
     state: directory
     mode: "0755"
-  when: primacy_is_node
+  when: primacy_is_node and 'primacy.conf' not in primacy_found.stdout
 
 - name: Keep Debian from creating a database cluster of its own
   ansible.builtin.copy:
     dest: /etc/postgresql-common/createcluster.d/primacy.conf
     content: "create_main_cluster = false\n"
     mode: "0644"
-  when: primacy_is_node
-
-- name: Look for PostgreSQL
-  ansible.builtin.stat:
-    path: "/usr/lib/postgresql/{{ primacy_postgresql_version }}/bin/postgres"
-  register: primacy_postgresql
+  when: primacy_is_node and 'primacy.conf' not in primacy_found.stdout
 
 - name: Install PostgreSQL
   ansible.builtin.apt:
     name: "postgresql-{{ primacy_postgresql_version }}"
     update_cache: true
-  when: primacy_is_node and not primacy_postgresql.stat.exists
+  when: primacy_is_node and 'bin/postgres' not in primacy_found.stdout
+
+- name: Install the programs for the virtual IP address
+  ansible.builtin.apt:
+    name: [iproute2, iputils-arping]
+    update_cache: true
+  when: primacy_virtual_ip_units | length > 0 and 'arping' not in primacy_found.stdout
 
 - name: Copy the package
   ansible.builtin.copy:
     src: "{{ primacy_package }}"
     dest: /var/cache/primacy.deb
     mode: "0644"
+  when: "'/usr/bin/primacy' not in primacy_found.stdout"
 
 - name: Install the package
   ansible.builtin.command:
     cmd: dpkg --install /var/cache/primacy.deb
     creates: /usr/bin/primacy
+  when: "'/usr/bin/primacy' not in primacy_found.stdout"
 
 - name: Write the configuration
   ansible.builtin.template:

@@ -26,6 +26,13 @@
   become: false
   when: primacy_status_of_cluster.primary == primacy_name
 
+- name: Stop the holder of the virtual IP address
+  ansible.builtin.systemd:
+    name: "{{ item }}"
+    enabled: false
+    state: stopped
+  loop: "{{ primacy_virtual_ip_units }}"
+
 - name: Stop the agent
   ansible.builtin.systemd:
     name: primacy-agent

@@ -12,7 +12,7 @@
   ansible.builtin.systemd:
     name: "{{ item }}"
     state: restarted
-  loop: "{{ primacy_is_manager | ternary(['primacy-manager'], []) + primacy_is_node | ternary(['primacy-agent'], []) }}"
+  loop: "{{ primacy_is_manager | ternary(['primacy-manager'], []) + primacy_is_node | ternary(['primacy-agent'], []) + primacy_virtual_ip_units }}"
   when: primacy_found is not defined or primacy_is_installed
 
 - name: Make sure that there is no problem after the restart

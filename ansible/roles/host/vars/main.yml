@@ -15,3 +15,4 @@ primacy_has_new_package: "{{ primacy_copied.changed or 'package' in primacy_newe
 primacy_status_of_cluster: "{{ (primacy_status.stdout | from_json).clusters[0] }}"
 # False only with --check before the package is on the host.
 primacy_is_installed: "{{ not ansible_check_mode or '/usr/bin/primacy' in primacy_found.stdout }}"
+primacy_virtual_ip_units: "{{ ['primacy-virtual-ip@' ~ primacy_virtual_ip] if primacy_is_node and primacy_virtual_ip else [] }}"

@@ -26,6 +26,7 @@ import picocli.CommandLine.Command;
       ManagerCommand.class,
       AgentCommand.class,
       PoolerCommand.class,
+      VirtualIpCommand.class,
       RehearseCommand.class,
       ClusterCommand.class,
       StatusCommand.class,

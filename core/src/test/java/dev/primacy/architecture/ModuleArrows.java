@@ -32,8 +32,10 @@ public final class ModuleArrows {
           module("fencing", "core", "postgres", "monitor", "api", "wire"),
           module("replication", "core", "postgres", "monitor", "fencing"),
           module("metrics"),
+          module("client", "api", "tls"),
           module(
               "agent",
+              "client",
               "core",
               "postgres",
               "monitor",
@@ -53,7 +55,6 @@ public final class ModuleArrows {
               "wire",
               "metrics",
               "tls"),
-          module("client", "api", "tls"),
           module("pooler", "core", "api", "tls"),
           module("operatorclient", "core", "api", "tls"),
           module("localcluster", "core", "api", "operatorclient", "tls"),

@@ -123,6 +123,7 @@ public final class LocalClusterConfigurationFiles {
             bin_dir: "%s"
             data_dir: "%s"
             listen: "%s"
+            address: "%s"
             admin: {socket: "%s", user: "%s"}
             replication: {password_file: "%s"}
             parameters: {max_connections: "50", shared_buffers: 32MB}
@@ -138,6 +139,10 @@ public final class LocalClusterConfigurationFiles {
                 node.http(),
                 plan.binDir(),
                 node.dataDir(),
+                // A host with a network of its own may get a virtual IP address.
+                node.postgres().isLoopback()
+                    ? node.postgres()
+                    : new Address("0.0.0.0", node.postgres().port()),
                 node.postgres(),
                 node.socketDir(),
                 plan.user().name(),
