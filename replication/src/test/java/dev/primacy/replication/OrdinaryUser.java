@@ -1,6 +1,7 @@
 package dev.primacy.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.primacy.postgres.DurableFiles;
 import dev.primacy.postgres.Libc;
@@ -15,10 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.InvocationInterceptor;
@@ -26,51 +25,72 @@ import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 
 /**
  * Runs a test class as an ordinary user, because PostgreSQL refuses to run as root. If the build
- * runs as root, the class runs again in a JVM of the user {@code postgres}. Each test here then
- * reports the result from there. For other users this extension does nothing.
+ * runs as root, the class runs again in a JVM of the user {@code postgres}, which all classes
+ * share. Each test here then reports the result from there. For other users this extension does
+ * nothing.
  *
  * <p>The class path is copied to a directory that all users can read, because root's home directory
  * is closed to others.
  */
-public final class OrdinaryUser
-    implements BeforeAllCallback, AfterAllCallback, InvocationInterceptor {
+public final class OrdinaryUser implements BeforeAllCallback, InvocationInterceptor {
 
   private static final String USER = "postgres";
   private static final Duration LIMIT = Duration.ofMinutes(10);
   private static final boolean SWITCH = Libc.isRoot();
 
   private Map<String, String> results = Map.of();
-  private Path copies = Path.of("");
 
-  @Override
-  public void beforeAll(ExtensionContext context) throws IOException, InterruptedException {
-    if (!SWITCH) {
-      return;
+  private record Jvm(Process process, Path copies) implements AutoCloseable {
+    static Jvm start() throws IOException {
+      Path copies = Files.createTempDirectory("primacy-it");
+      Files.setPosixFilePermissions(copies, PosixFilePermissions.fromString("rwxrwxrwx"));
+      Process child =
+          new ProcessBuilder(command(copies))
+              .directory(copies.toFile())
+              .redirectErrorStream(true)
+              .start();
+      Thread.ofPlatform()
+          .daemon()
+          .start(() -> child.inputReader().lines().forEach(System.out::println));
+      return new Jvm(child, copies);
     }
-    copies = Files.createTempDirectory("primacy-it");
-    Files.setPosixFilePermissions(copies, PosixFilePermissions.fromString("rwxrwxrwx"));
-    Path report = copies.resolve("results");
-    Process child =
-        new ProcessBuilder(command(context.getRequiredTestClass(), report))
-            .directory(copies.toFile())
-            .redirectErrorStream(true)
-            .start();
-    // Written to this JVM's own stream, because the native one belongs to the build's test runner.
-    Thread.ofVirtual().start(() -> child.inputReader().lines().forEach(System.out::println));
-    if (!child.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS)) {
-      child.destroyForcibly();
-    }
-    results = Files.exists(report) ? read(report) : Map.of();
-  }
 
-  @Override
-  public void afterAll(ExtensionContext context) throws IOException {
-    if (SWITCH) {
+    Map<String, String> run(String selection) throws IOException {
+      Path report = copies.resolve(selection);
+      process.outputWriter().append(selection).append('\n').flush();
+      try {
+        await().atMost(LIMIT).until(() -> Files.exists(report) || !process.isAlive());
+        return read(report);
+      } finally {
+        if (!Files.deleteIfExists(report)) {
+          process.destroyForcibly().onExit().join();
+        }
+      }
+    }
+
+    @Override
+    public void close() throws IOException {
+      process.destroy();
+      process.onExit().join();
       DurableFiles.deleteTree(copies);
     }
   }
 
-  private List<String> command(Class<?> test, Path report) throws IOException {
+  @Override
+  public void beforeAll(ExtensionContext context) throws IOException {
+    if (!SWITCH) {
+      return;
+    }
+    ExtensionContext.Store store = context.getRoot().getStore(ExtensionContext.Namespace.GLOBAL);
+    Jvm jvm = store.get(Jvm.class, Jvm.class);
+    if (jvm == null || !jvm.process().isAlive()) {
+      jvm = Jvm.start();
+      store.put(Jvm.class, jvm);
+    }
+    results = jvm.run(selection(context.getRequiredTestClass()));
+  }
+
+  private static List<String> command(Path copies) throws IOException {
     return List.of(
         "setpriv",
         "--reuid=" + USER,
@@ -83,10 +103,8 @@ public final class OrdinaryUser
         "-XX:+UseSerialGC",
         "-XX:TieredStopAtLevel=1",
         "-cp",
-        copyOfClassPath(),
-        OrdinaryUserRun.class.getName(),
-        selection(test),
-        report.toString());
+        copyOfClassPath(copies),
+        OrdinaryUserRun.class.getName());
   }
 
   /**
@@ -101,7 +119,7 @@ public final class OrdinaryUser
         : test.getName();
   }
 
-  private String copyOfClassPath() throws IOException {
+  private static String copyOfClassPath(Path copies) throws IOException {
     List<String> copied = new ArrayList<>();
     String path =
         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));

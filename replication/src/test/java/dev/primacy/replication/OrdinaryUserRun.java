@@ -8,6 +8,8 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.launcher.LauncherDiscoveryRequest;
 import org.junit.platform.launcher.TestExecutionListener;
@@ -16,7 +18,8 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
- * The JVM that {@link OrdinaryUser} starts. It runs one test class and writes one line per test.
+ * The JVM that {@link OrdinaryUser} starts. It runs each test class that its input names, and
+ * writes a file of that name with one line per test.
  */
 final class OrdinaryUserRun {
 
@@ -25,12 +28,18 @@ final class OrdinaryUserRun {
   private OrdinaryUserRun() {}
 
   public static void main(String[] arguments) throws IOException {
+    for (String selection = IO.readln(); selection != null; selection = IO.readln()) {
+      run(selection, "unfinished");
+      Files.move(Path.of("unfinished"), Path.of(selection));
+    }
+  }
+
+  private static void run(String selection, String file) throws IOException {
     LauncherDiscoveryRequest request =
         LauncherDiscoveryRequestBuilder.request()
-            .selectors(
-                arguments[0].contains("#") ? selectMethod(arguments[0]) : selectClass(arguments[0]))
+            .selectors(selection.contains("#") ? selectMethod(selection) : selectClass(selection))
             .build();
-    try (PrintStream report = new PrintStream(arguments[1], UTF_8)) {
+    try (PrintStream report = new PrintStream(file, UTF_8)) {
       LauncherFactory.create().execute(request, new Reporter(report));
     }
   }

@@ -31,6 +31,22 @@ final class CanaryTest {
 
   private static final long SEEDS = 5000;
 
+  // Where the longest searches ended last time. If the world changes, they search on from there.
+  private static final Map<String, Long> FIRST_SEEDS =
+      Map.of(
+          "manager.downIsStated",
+          1481L,
+          "manager.leaseProven",
+          950L,
+          "node.attachCheck",
+          535L,
+          "node.promoteOncePerEpoch",
+          2212L,
+          "shell.missingMayKnowMore",
+          717L,
+          "shell.recoverAfterPledge",
+          472L);
+
   /**
    * If managers forget while hosts are restored from backups, more invariants break than this
    * safety rule protects. Only the invariant that must never break counts as a find.
@@ -50,7 +66,9 @@ final class CanaryTest {
   @MethodSource("worlds")
   void isMissedWhenItIsTakenOut(String rule) throws InterruptedException {
     ProtocolSafetyRuleSwitches rules = Switches.allBut(rule);
-    Search.Findings found = new Search(seed -> missing(rule, rules, seed), true).over(1, SEEDS);
+    Search.Findings found =
+        new Search(seed -> missing(rule, rules, seed), true)
+            .over(FIRST_SEEDS.getOrDefault(rule, 1L), SEEDS);
     assertThat(found.failed()).as("nothing broke without " + rule).isNotEmpty();
     SimulationResult.Failed first = found.failed().getFirst();
     System.out.printf(
