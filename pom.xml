@@ -58,6 +58,7 @@
     <logback.version>1.6.6</logback.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <picocli.version>4.7.7</picocli.version>
+    <hikaricp.version>7.1.0</hikaricp.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>

@@ -11,6 +11,23 @@
   <description>Runs the real processes, injects faults, checks every acknowledged write, and measures failovers.</description>
   <dependencies>
     <dependency>
+      <!-- The pool of most Java applications, for the benchmark and the tests of the data source. -->
+      <groupId>com.zaxxer</groupId>
+      <artifactId>HikariCP</artifactId>
+      <version>${hikaricp.version}</version>
+    </dependency>
+    <dependency>
+      <!-- The compiler needs the annotations of the driver's classes. -->
+      <groupId>org.checkerframework</groupId>
+      <artifactId>checker-qual</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-client</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
       <groupId>dev.primacy</groupId>
       <artifactId>primacy-localcluster</artifactId>
       <version>${project.version}</version>
@@ -30,20 +47,6 @@
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
-    </dependency>
-    <dependency>
-      <!-- Is tested before, so that its three hosts do not disturb the failovers here. -->
-      <groupId>dev.primacy</groupId>
-      <artifactId>primacy-acceptance</artifactId>
-      <version>${project.version}</version>
-      <type>pom</type>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
@@ -92,7 +95,7 @@
           <execution>
             <id>default</id>
             <configuration>
-              <excludedGroups>shared-cluster</excludedGroups>
+              <excludedGroups>shared-cluster,shared-hosts</excludedGroups>
             </configuration>
           </execution>
           <execution>
@@ -106,6 +109,19 @@
               <reuseForks>true</reuseForks>
               <runOrder>alphabetical</runOrder>
               <summaryFile>${project.build.directory}/failsafe-reports/shared-cluster.xml</summaryFile>
+            </configuration>
+          </execution>
+          <execution>
+            <id>tests that share one cluster on hosts</id>
+            <goals>
+              <goal>integration-test</goal>
+              <goal>verify</goal>
+            </goals>
+            <configuration>
+              <groups>shared-hosts</groups>
+              <reuseForks>true</reuseForks>
+              <runOrder>alphabetical</runOrder>
+              <summaryFile>${project.build.directory}/failsafe-reports/shared-hosts.xml</summaryFile>
             </configuration>
           </execution>
         </executions>
@@ -135,14 +151,6 @@
       <artifactId>primacy-tls</artifactId>
       <version>${project.version}</version>
     </dependency>
-        <dependency>
-          <!-- Not used. With a parallel build, it keeps the seed search from slowing these tests down. -->
-          <groupId>dev.primacy</groupId>
-          <artifactId>primacy-simulation</artifactId>
-          <version>${project.version}</version>
-          <type>pom</type>
-          <scope>test</scope>
-        </dependency>
         <dependency>
           <!-- A strict parser for the text format of the metrics page. -->
           <groupId>dev.primacy</groupId>

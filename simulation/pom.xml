@@ -10,8 +10,8 @@
   <name>Primacy simulation</name>
   <description>Runs the production core in a simulated world, and searches for runs that break an invariant.</description>
   <properties>
-    <!-- A search runs long enough for all tiers of the JVM. -->
-    <test.jvm>-Xmn64m</test.jvm>
+    <!-- A search runs long enough for all tiers of the JVM. With nice 19, it uses the time in which the tests of other modules wait. -->
+    <test.jvm>-Xmn64m -XX:-PrintWarnings -XX:ThreadPriorityPolicy=1 -XX:JavaPriority5_To_OSPriority=19 -XX:CompilerThreadPriority=19 -XX:VMThreadPriority=19</test.jvm>
   </properties>
   <dependencies>
     <dependency>

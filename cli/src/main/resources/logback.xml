@@ -12,6 +12,8 @@
   <logger name="org.apache.ratis" level="WARN" />
   <!-- It logs a line for each call that the other side ends or damages. -->
   <logger name="org.apache.ratis.grpc.server.GrpcServerProtocolService" level="ERROR" />
+  <!-- The benchmark cuts its connections on purpose. -->
+  <logger name="com.zaxxer.hikari" level="ERROR" />
   <root level="INFO">
     <appender-ref ref="stderr" />
   </root>

@@ -37,7 +37,7 @@ final class DebianHosts implements AutoCloseable {
   /** If this directory exists, the hosts see it too. */
   static final Path NEWEST_POSTGRESQL = Path.of("/opt/newest-postgresql");
 
-  private static final String IMAGE = "primacy-host:2";
+  private static final String IMAGE = "primacy-host:3";
   private static final String SUBNET = "10.91.0.";
   private static final String NETWORK = "primacy-acceptance";
   // An aborted test leaves its containers and its network behind.
@@ -60,6 +60,7 @@ final class DebianHosts implements AutoCloseable {
             .createNetworkCmdModifier(command ->
                 command
                     .withName(NETWORK)
+                    .withInternal(true)
                     .withIpam(new Ipam().withConfig(new Ipam.Config().withSubnet(SUBNET + "0/24"))))
             .build();
     String publicKey = makeKey();
@@ -83,8 +84,13 @@ final class DebianHosts implements AutoCloseable {
     }
     if (run(List.of("docker", "image", "inspect", IMAGE)) != 0
         && run(List.of("src/host-image", IMAGE)) != 0) {
-      return Optional.of(
-          "the image of a host cannot be made; to see why: acceptance/src/host-image " + IMAGE);
+      String why =
+          "the image of a host cannot be made; to see why: acceptance/src/host-image " + IMAGE;
+      if ("root".equals(System.getProperty("user.name"))
+          && run(List.of("debootstrap", "--version")) == 0) {
+        throw new IOException(why);
+      }
+      return Optional.of(why);
     }
     return Optional.empty();
   }
@@ -132,6 +138,8 @@ final class DebianHosts implements AutoCloseable {
           IdentityFile %s
           StrictHostKeyChecking no
           UserKnownHostsFile /dev/null
+          KexAlgorithms curve25519-sha256
+          Ciphers aes128-gcm@openssh.com
           LogLevel ERROR
         """
             .formatted(directory.resolve(KEY)));
@@ -152,14 +160,19 @@ final class DebianHosts implements AutoCloseable {
         .withCopyToContainer(Transferable.of(key, OWNER_ONLY), "/root/.ssh/authorized_keys")
         // Otherwise each installation of the package takes a minute for its start-up caches.
         .withCopyToContainer(Transferable.of("PRIMACY_CACHE=off\n"), "/etc/environment")
+        // The daemons live for a minute only, too short for early compilation to pay.
+        .withCopyToContainer(
+            Transferable.of(
+                "[Manager]\nDefaultEnvironment=_JAVA_OPTIONS=-XX:CompileThresholdScaling=1\n"),
+            "/etc/systemd/system.conf")
         .withTmpFs(Map.of("/run", "rw", "/run/lock", "rw", "/tmp", "rw"))
         .withStartupCheckStrategy(
             new IsRunningStartupCheckStrategy().withTimeout(Duration.ofMinutes(1)))
         .withCreateContainerCmdModifier(command -> {
           HostConfig config = Optional.ofNullable(command.getHostConfig()).orElseThrow();
-          // What systemd needs as the first process.
+          // What systemd needs as the first process, and the virtual IP address.
           config
-              .withCapAdd(Capability.SYS_ADMIN)
+              .withCapAdd(Capability.SYS_ADMIN, Capability.NET_ADMIN)
               .withSecurityOpts(List.of("seccomp=unconfined"))
               .withBinds(
                   Stream.of(Path.of("/sys/fs/cgroup"), NEWEST_POSTGRESQL)

@@ -2,6 +2,7 @@ package dev.primacy.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.cluster.Address;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.Iterator;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.condition.EnabledIf;
     disabledReason = AnsibleCollectionIT.MISSING)
 class AnsibleIT extends OnFreshHosts {
 
+  private static final String VIRTUAL_IP = DebianHosts.address("pg90");
   private static final String NOTHING_CHANGED = "(?s).*PLAY RECAP(?!.*changed=[1-9]).*";
 
   @Test
@@ -29,13 +32,22 @@ class AnsibleIT extends OnFreshHosts {
     Iterator<String> blocks = commands(Path.of("../docs/ansible.md")).listIterator(1);
     String install = blocks.next();
     assertThat(Path.of("../README.md")).content().contains(install);
+    Files.writeString(
+        Files.createDirectory(directory.resolve("group_vars")).resolve("primacy_nodes.yml"),
+        "primacy_virtual_ip: " + VIRTUAL_IP);
     String version = useNewestPostgresql();
     System.out.println(shell(install));
     assertThat(shell(blocks.next())).contains("certificates: the first one expires in 364 days");
     assertThat(shell("ssh pg1 cat /var/lib/postgresql/orders/PG_VERSION")).startsWith(version);
     String primary = awaitSteady();
     ConnectionString database = createDatabase(primary);
-    try (AcknowledgedWriter writer = startPatientWriter(database)) {
+    ConnectionString byVirtualIp =
+        new ConnectionString(
+            List.of(new Address(VIRTUAL_IP, 5432)),
+            database.user(),
+            database.database(),
+            database.password());
+    try (AcknowledgedWriter writer = startPatientWriter(byVirtualIp)) {
       assertThat(shell(blocks.next()))
           .as("a dry run after the installation")
           .matches(NOTHING_CHANGED);
@@ -77,7 +89,6 @@ class AnsibleIT extends OnFreshHosts {
         """
         version=$(%1$s/bin/postgres -V | grep -oE '[0-9]+' | head -n 1)
         for i in 1 2 3; do ssh pg$i ln -s %1$s /usr/lib/postgresql/$version; done
-        mkdir group_vars
         echo "primacy_postgresql_version: $version" >group_vars/all.yml
         echo $version
         """

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.localcluster.AcknowledgedWriter;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
@@ -13,10 +14,14 @@ import org.junit.jupiter.api.Test;
 
 /** Runs the commands of docs/installation.md on three fresh hosts, and then breaks the cluster. */
 class InstallationIT extends OnFreshHosts {
+  private static final Path PACKAGE = Path.of("../packages/target/primacy.deb");
 
   @BeforeAll
   static void install() throws IOException, InterruptedException {
     List<String> blocks = commands(Path.of("../docs/installation.md"));
+    // With -Dprevious.package=FILE, the hosts begin with an older build, and are upgraded to this
+    // one.
+    usePackage(Path.of(System.getProperty("previous.package", PACKAGE.toString())));
     // One host makes its start-up caches, as all hosts of an operator do.
     String _ = shell("ssh pg1 mv /etc/environment .");
     System.out.println(shell(String.join("", blocks.subList(1, blocks.size()))));
@@ -113,14 +118,22 @@ class InstallationIT extends OnFreshHosts {
 
   /** One host after the other, as docs/installation.md says. */
   private static void upgrade() throws IOException, InterruptedException {
+    usePackage(PACKAGE);
     for (String name : DebianHosts.NAMES) {
       System.out.println(
           shell(
               """
-              ssh %s 'dpkg -i primacy.deb && systemctl restart primacy-manager primacy-agent'
+              scp packages/target/primacy.deb %1$s:
+              ssh %1$s 'dpkg -i primacy.deb && systemctl restart primacy-manager primacy-agent'
               """
                   .formatted(name)));
       awaitSteady();
     }
+  }
+
+  private static void usePackage(Path file) throws IOException {
+    Path link = directory.resolve("packages/target/primacy.deb");
+    Files.delete(link);
+    Files.createSymbolicLink(link, file.toRealPath());
   }
 }

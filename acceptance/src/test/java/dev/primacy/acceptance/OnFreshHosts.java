@@ -80,11 +80,21 @@ abstract class OnFreshHosts {
     // Commands start from their cache, as on an operator's machine.
     builder.environment().remove("PRIMACY_CACHE");
     builder.environment().put("XDG_CACHE_HOME", Path.of("target").toAbsolutePath().toString());
+    // Ansible's default without compression, and with less polling: all hosts share these cores.
+    builder.environment().put("ANSIBLE_SSH_ARGS", "-o ControlMaster=auto -o ControlPersist=60s");
+    builder.environment().put("ANSIBLE_PYTHON_INTERPRETER", "/usr/bin/python3");
+    Files.writeString(
+        directory.resolve("ansible.cfg"), "[defaults]\ninternal_poll_interval = 0.02\n");
     builder.environment().put("ANSIBLE_HOME", directory.resolve("ansible.home").toString());
+    long begun = System.nanoTime();
     Process process = builder.start();
     process.getOutputStream().close();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor()).as(output).isZero();
+    long seconds = Duration.ofNanos(System.nanoTime() - begun).toSeconds();
+    if (seconds >= 5) {
+      System.out.printf("took %d s: %s%n", seconds, commands.strip().lines().toList().getLast());
+    }
     return output;
   }
 

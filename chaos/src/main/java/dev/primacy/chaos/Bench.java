@@ -10,7 +10,12 @@ import picocli.CommandLine.Command;
     mixinStandardHelpOptions = true,
     description =
         "Measures failovers in a test cluster on this host, and checks every acknowledged write.",
-    subcommands = {FailoverBench.class, SaturationBench.class})
+    subcommands = {
+      FailoverBench.class,
+      SaturationBench.class,
+      TopologyBench.class,
+      ClientsBench.class
+    })
 public final class Bench {
 
   private Bench() {}

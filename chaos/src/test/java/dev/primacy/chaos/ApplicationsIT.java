@@ -25,13 +25,15 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Load balancers, drivers, browsers and Prometheus use a cluster as docs/applications.md says. */
+@Tag(RealCluster.SHARING_HOSTS)
 class ApplicationsIT {
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.onHosts(3);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;
 
   // Debian's packages for gRPC and SQLAlchemy belong to this one.
   private static final String PYTHON = "/usr/bin/python3";

@@ -10,13 +10,15 @@ import dev.primacy.localcluster.AcknowledgedWriter;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests a standby to whose PostgreSQL no other host can connect. Nobody notices until it leads. */
+@Tag(RealCluster.SHARING_HOSTS)
 class FirewallIT {
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.onHosts(3);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;
 
   private AcknowledgedWriter writer;
 

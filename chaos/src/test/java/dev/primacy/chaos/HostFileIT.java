@@ -20,15 +20,17 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** An operator changes the configuration files of all hosts while a client writes. */
+@Tag(RealCluster.SHARING_HOSTS)
 class HostFileIT {
 
   private static final int SOME_ROWS = 200;
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.of(3);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;
 
   private LocalCluster cluster;
   private AcknowledgedWriter writer;

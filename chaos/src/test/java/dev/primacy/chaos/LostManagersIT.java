@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -27,9 +28,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Managers lose their data directories while a writer runs. Operators type what the program tells
  * them to; no commit is interrupted by that, and afterwards a crashed primary is replaced as ever.
  */
+@Tag(RealCluster.SHARING)
 class LostManagersIT {
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.of(3);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
   private LocalCluster cluster;
   private AcknowledgedWriter writer;

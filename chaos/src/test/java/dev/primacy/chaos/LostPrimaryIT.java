@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Tests a primary that is cut off from all other hosts, but has clients of its own. They keep
  * writing, and their acknowledged commits must be as safe as all others.
  */
+@Tag(RealCluster.SHARING_HOSTS)
 class LostPrimaryIT {
 
   private static final int SOME_ROWS = 50;
@@ -40,7 +42,7 @@ class LostPrimaryIT {
       end $$
       """;
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.onHosts(3);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;
 
   private AcknowledgedWriter writer;
 

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,12 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
 
   /** The tag of the classes that use {@link #SHARED}. Maven runs them in one JVM. */
   static final String SHARING = "shared-cluster";
+
+  /** Like {@link #SHARED}, but each node is on a host that can be cut off. */
+  static final RealCluster SHARED_HOSTS = new RealCluster(3, false, true, Basement.NONE);
+
+  /** The tag of the classes that use {@link #SHARED_HOSTS}. */
+  static final String SHARING_HOSTS = "shared-hosts";
 
   private static final Duration START = Duration.ofMinutes(3);
   private static final Duration WRITE_PAUSE = Duration.ofMillis(2);
@@ -114,12 +121,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
     return new RealCluster(nodes, false, false, basement);
   }
 
-  /** Each node on a host that can be cut off. */
-  static RealCluster onHosts(int nodes) {
-    return new RealCluster(nodes, false, true, Basement.NONE);
-  }
-
-  /** Like the above, but commits wait for no standby, under a lease. */
+  /** Each node is on a host that can be cut off. Commits wait for no standby, under a lease. */
   static RealCluster leasedOnHosts(int nodes) {
     return new RealCluster(nodes, true, true, Basement.NONE);
   }
@@ -180,7 +182,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   @Override
   public void afterAll(ExtensionContext context) {
     failures += context.getExecutionException().isPresent() ? 1 : 0;
-    if (failures > 0 || !context.getTags().contains(SHARING)) {
+    if (failures > 0 || Collections.disjoint(context.getTags(), List.of(SHARING, SHARING_HOSTS))) {
       stop();
     }
   }

@@ -35,10 +35,11 @@ class RehearsalIT {
           assertThat(mapped("manager")).hasSize(3).allMatch(maps -> maps.contains("/manager-"));
           assertThat(mapped("agent")).hasSize(1).allMatch(maps -> maps.contains("/agent-"));
         });
-    runPlayground(
-        Map.of("PRIMACY_CACHE", "off"),
-        () ->
-            assertThat(mapped("manager")).hasSize(3).noneMatch(maps -> maps.contains("/manager-")));
+    Map<String, String> off =
+        Map.of("PRIMACY_CACHE", "off", "PRIMACY_JAVA_OPTS", "-XX:+PrintCommandLineFlags");
+    try (Run.Started daemon = Run.start(home, off, "manager", "--config", home + "/none")) {
+      assertThat(daemon.end().out().toString()).contains("UseSerialGC").doesNotContain("AOTCache");
+    }
     assertThat(usesCacheOrFails("manager")).isEqualTo(CONFIGURATION);
     assertThat(usesCacheOrFails("agent")).isEqualTo(CONFIGURATION);
   }

@@ -13,16 +13,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Standbys that were away for so long that the primary no longer has the WAL that they need. */
+@Tag(RealCluster.SHARING)
 class RemovedWalIT {
 
   // More than a primary usually keeps, in files of 16 MB.
   private static final int FILES = 90;
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.of(3);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
   @Test
   void aStandbyIsCloned() throws SQLException {
@@ -76,8 +78,10 @@ class RemovedWalIT {
   /** Writes WAL into nearly empty files, and lets the primary remove what it does not keep. */
   private static void write(int files) {
     NodePostgres primary = CLUSTER.cluster().server(CLUSTER.primary());
-    for (int i = 0; i < files; i++) {
-      var _ = primary.sql("select pg_logical_emit_message(false, 'x', 'x'), pg_switch_wal()");
+    for (int i = 0; i < files; i += 5) {
+      var _ =
+          primary.sql(
+              "select pg_logical_emit_message(false, 'x', 'x'), pg_switch_wal();".repeat(5));
     }
     var _ = primary.sql("checkpoint");
   }

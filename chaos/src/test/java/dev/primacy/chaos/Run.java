@@ -34,8 +34,13 @@ record Run(int exit, List<String> out, List<String> err) {
 
   /** Starts the cluster's own copy of the program, as the user that the cluster runs as. */
   static Started start(LocalCluster cluster, String... arguments) {
+    return start(cluster, cluster.plan().user().prefix(), arguments);
+  }
+
+  /** The same, through a command that chooses the user and the host. */
+  static Started start(LocalCluster cluster, List<String> prefix, String... arguments) {
     Path directory = cluster.plan().directory();
-    List<String> command = new ArrayList<>(cluster.plan().user().prefix());
+    List<String> command = new ArrayList<>(prefix);
     command.add(directory.resolve("program").resolve("primacy").toString());
     command.addAll(Arrays.asList(arguments));
     String managers =

@@ -2,28 +2,32 @@ package dev.primacy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.localcluster.PostgresPrograms;
-import java.nio.file.Path;
-import java.time.Duration;
-import org.junit.jupiter.api.Assumptions;
+import java.io.IOException;
+import java.sql.SQLException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import picocli.CommandLine;
 
-/** Tests that no failover happens on a machine that is busy but healthy. */
+/** Load alone must cause no failover. */
+@Tag(RealCluster.SHARING)
 class SaturationIT {
-
-  private static final Duration LIMIT = Duration.ofMinutes(8);
-
-  @TempDir private Path home;
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
   @Test
-  void noFailoverInAMinuteWithoutAnIdleCore() {
-    Assumptions.assumeTrue(PostgresPrograms.find().isPresent(), "PostgreSQL is not installed");
-    try (Run.Started bench = Run.startBench(home, "saturation", "--minutes", "1")) {
-      Run run = bench.end(LIMIT);
-      System.out.println(run.out().isEmpty() ? "" : run.out().getLast());
-      assertThat(run.exit()).as("%s %s", run.out(), run.err()).isZero();
-      assertThat(run.out().getLast()).contains("lost 0, ", "failovers 0, ");
-    }
+  void noFailoverInAMinuteWithoutAnIdleCore() throws SQLException {
+    assertThat(
+            CommandLine.populateCommand(new SaturationBench(), "--minutes=1")
+                .measure(CLUSTER.ground()))
+        .isTrue();
+  }
+
+  /** Each manager gets more connections than it allows to strangers. */
+  @Test
+  void thousandsOfSubscribersLearnOfANewPrimary() throws IOException {
+    assertThat(
+            CommandLine.populateCommand(new TopologyBench(), "--subscribers=4200", "--trials=1")
+                .measure(CLUSTER.ground()))
+        .isTrue();
   }
 }

@@ -1,0 +1,114 @@
+package dev.primacy.chaos;
+
+import dev.primacy.api.v1.TopologyServiceGrpc;
+import dev.primacy.api.v1.WatchTopologyResponse;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * A subscriber with a connection of its own, which speaks just enough HTTP/2 (RFC 9113) to follow
+ * the topology. Thousands of gRPC channels would need more of this machine than the managers do.
+ */
+final class BareSubscriber {
+  private static final int HEADER = 9;
+  private static final int DATA = 0;
+  private static final int HEADERS = 1;
+  private static final int SETTINGS = 4;
+  private static final int PING = 6;
+  private static final int WINDOW_UPDATE = 8;
+  private static final int ACK = 1;
+  private static final int END_STREAM = 1;
+  private static final int END_HEADERS = 4;
+  private static final short INITIAL_WINDOW_SIZE = 4;
+  private static final int WINDOW = 1 << 30;
+  private static final int GRPC_PREFIX = 5;
+
+  /** The newest epoch, and when it first arrived, in milliseconds since 1970. */
+  record Informed(long epoch, long atMillis) {}
+
+  private final SocketChannel socket;
+  private final ByteBuffer received = ByteBuffer.allocate(4096);
+  private volatile Informed informed = new Informed(0, 0);
+
+  /**
+   * Subscribes to all clusters.
+   *
+   * @param reads false for a subscriber that never takes a message
+   */
+  BareSubscriber(SocketChannel socket, boolean reads) throws IOException {
+    this.socket = socket;
+    socket.write(StandardCharsets.US_ASCII.encode("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
+    send(
+        SETTINGS,
+        0,
+        0,
+        ByteBuffer.allocate(6).putShort(INITIAL_WINDOW_SIZE).putInt(reads ? WINDOW : 0).flip());
+    send(WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(4).putInt(WINDOW).flip());
+    String headers =
+        literal(":method", "POST")
+            + literal(":scheme", "http")
+            + literal(":authority", "manager")
+            + literal(":path", "/" + TopologyServiceGrpc.getWatchMethod().getFullMethodName())
+            + literal("content-type", "application/grpc")
+            + literal("te", "trailers");
+    send(HEADERS, END_HEADERS, 1, StandardCharsets.US_ASCII.encode(headers));
+    send(DATA, END_STREAM, 1, ByteBuffer.allocate(GRPC_PREFIX));
+  }
+
+  private static String literal(String name, String value) {
+    return "\0" + (char) name.length() + name + (char) value.length() + value;
+  }
+
+  private void send(int type, int flags, int stream, ByteBuffer payload) throws IOException {
+    socket.write(
+        ByteBuffer.allocate(HEADER + payload.remaining())
+            .putInt(payload.remaining() << 8 | type)
+            .put((byte) flags)
+            .putInt(stream)
+            .put(payload)
+            .flip());
+  }
+
+  Informed informed() {
+    return informed;
+  }
+
+  /** Handles what has arrived. */
+  void read() throws IOException {
+    if (socket.read(received) < 0) {
+      throw new EOFException("the manager hung up");
+    }
+    received.flip();
+    while (received.remaining() >= HEADER) {
+      int at = received.position();
+      int length = received.getInt(at) >>> 8;
+      if (received.remaining() < HEADER + length) {
+        break;
+      }
+      take(received.get(at + 3), received.get(at + 4), received.slice(at + HEADER, length));
+      received.position(at + HEADER + length);
+    }
+    received.compact();
+  }
+
+  private void take(int type, int flags, ByteBuffer payload) throws IOException {
+    if ((type == SETTINGS || type == PING) && flags != ACK) {
+      send(type, ACK, 0, type == PING ? payload : ByteBuffer.allocate(0));
+    }
+    // With so large a window, no message is split.
+    for (int at = 0;
+        type == DATA && at < payload.limit();
+        at += GRPC_PREFIX + payload.getInt(at + 1)) {
+      long epoch =
+          WatchTopologyResponse.parseFrom(payload.slice(at + GRPC_PREFIX, payload.getInt(at + 1)))
+              .getTopology()
+              .getEpoch();
+      if (epoch > informed.epoch()) {
+        informed = new Informed(epoch, WallClock.millis());
+      }
+    }
+  }
+}

@@ -1,0 +1,74 @@
+package dev.primacy.chaos;
+
+import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.HikariDataSource;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import javax.sql.DataSource;
+
+/**
+ * An application that takes a connection from HikariCP for each write, and knows nothing of
+ * failovers.
+ */
+final class PooledWriter implements AutoCloseable {
+  private static final Duration PAUSE = Duration.ofMillis(10);
+
+  /**
+   * The server that acknowledged the last write, and since when it does, in milliseconds since
+   * 1970.
+   */
+  record Target(String host, long sinceMillis) {}
+
+  private final HikariDataSource pool;
+  private volatile Target target = new Target("", 0);
+
+  PooledWriter(DataSource source) {
+    HikariConfig config = new HikariConfig();
+    config.setDataSource(source);
+    config.setMaximumPoolSize(2);
+    config.setValidationTimeout(1000);
+    pool = new HikariDataSource(config);
+    Thread.ofPlatform().name("pooled-writer").daemon().start(this::run);
+  }
+
+  private void run() {
+    while (!pool.isClosed()) {
+      try (Connection connection = pool.getConnection();
+          Statement statement = connection.createStatement();
+          ResultSet row =
+              statement.executeQuery(
+                  "select host(inet_server_addr()), pg_logical_emit_message(true, 'bench', '')")) {
+        if (row.next() && !row.getString(1).equals(target.host())) {
+          target = new Target(row.getString(1), WallClock.millis());
+        }
+      } catch (SQLException e) {
+        // It tries again.
+      }
+      LockSupport.parkNanos(PAUSE.toNanos());
+    }
+  }
+
+  /** Waits until a write is acknowledged by such a host, and returns the time of the first one. */
+  long awaitWrite(Predicate<String> host, Duration limit) {
+    long deadline = System.nanoTime() + limit.toNanos();
+    while (!host.test(target.host())) {
+      if (deadline - System.nanoTime() < 0) {
+        throw new CommandFailure(Exit.FAILED, "an application does not write again");
+      }
+      LockSupport.parkNanos(PAUSE.toNanos());
+    }
+    return target.sinceMillis();
+  }
+
+  @Override
+  public void close() {
+    pool.close();
+  }
+}

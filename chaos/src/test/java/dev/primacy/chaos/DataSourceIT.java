@@ -1,0 +1,205 @@
+package dev.primacy.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
+
+import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.HikariDataSource;
+import dev.primacy.client.CommitOutcome;
+import dev.primacy.client.PrimacyDataSource;
+import dev.primacy.client.UnansweredCommitException;
+import dev.primacy.core.cluster.NodeId;
+import dev.primacy.localcluster.FrozenProcesses;
+import dev.primacy.localcluster.LocalCluster;
+import dev.primacy.localcluster.NodePostgres;
+import java.io.IOException;
+import java.io.StringReader;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Properties;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import picocli.CommandLine;
+
+/** A Java application uses {@link PrimacyDataSource}, and sets no timeout on its connections. */
+@Tag(RealCluster.SHARING_HOSTS)
+class DataSourceIT {
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;
+
+  private final LocalCluster cluster = CLUSTER.cluster();
+  private final PrimacyDataSource source = ClientsBench.dataSource(cluster);
+
+  @BeforeEach
+  void makeTable() throws SQLException {
+    long _ = OneClusterBench.awaitWell(cluster);
+    try (Connection client = source.getConnection();
+        Statement statement = client.createStatement()) {
+      statement.execute(
+          "drop table if exists orders; create table orders (id int unique initially deferred)");
+    }
+  }
+
+  @AfterEach
+  void close() {
+    source.close();
+  }
+
+  @Test
+  void aPoolWritesAgainAfterItsPrimaryHasFallenSilent() {
+    assertThat(
+            CommandLine.populateCommand(new ClientsBench(), "--trials=1").measure(CLUSTER.ground()))
+        .isTrue();
+  }
+
+  @Test
+  void aLostCommitIsNotTakenForTheTransactionThatGetsItsIdOnTheNextPrimary() throws Exception {
+    try (Connection client = source.getConnection()) {
+      client.setAutoCommit(false);
+      // The managers wait, so that the commit is sent before they begin the failover.
+      List<FrozenProcesses> managers =
+          cluster.plan().managers().stream().map(m -> cluster.freezeManager(m.id())).toList();
+      ClusterUnderTest.Cure cure =
+          CLUSTER.ground().partition(nodeOf(client), HostNetworkNamespaces.Direction.OTHER_HOSTS);
+      try {
+        String id;
+        FutureTask<UnansweredCommitException> commit;
+        try {
+          id = select(client, "insert into orders values (1) returning pg_current_xact_id()");
+          commit = commitThatWaits(client);
+        } finally {
+          managers.forEach(FrozenProcesses::close);
+        }
+        UnansweredCommitException lost = commit.get(1, TimeUnit.MINUTES);
+        try (Connection next = source.getConnection()) {
+          await()
+              .until(() -> select(next, "select pg_current_xact_id() > '" + id + "'").equals("t"));
+          assertThat(select(next, "select pg_xact_status('" + id + "')")).isEqualTo("committed");
+          assertThat(select(next, "select count(*) from orders")).isEqualTo("0");
+        }
+        assertThat(lost.outcome(RealCluster.SOON)).isEqualTo(CommitOutcome.NOT_COMMITTED);
+      } finally {
+        cure.apply();
+      }
+    }
+  }
+
+  @Test
+  void aCommitCountsOnlyWhenAStandbyHasItAndThenAlsoOnTheNextPrimary() throws Exception {
+    NodeId primary = cluster.primary();
+    UnansweredCommitException lost;
+    try (Connection client = source.getConnection();
+        FrozenProcesses _ = FrozenProcesses.of(cluster.server(primary).processes("walsender"))) {
+      client.setAutoCommit(false);
+      String pid = select(client, "insert into orders values (1) returning pg_backend_pid()");
+      FutureTask<UnansweredCommitException> commit = commitThatWaits(client);
+      String _ = cluster.server(primary).sql("select pg_cancel_backend(" + pid + ")");
+      lost = commit.get(1, TimeUnit.MINUTES);
+      assertThat(lost.outcome(Duration.ofSeconds(1))).isEqualTo(CommitOutcome.UNKNOWN);
+    }
+    assertThat(lost.outcome(RealCluster.SOON)).isEqualTo(CommitOutcome.COMMITTED);
+
+    NodeId next = CLUSTER.ground().standby(_ -> true);
+    cluster.switchover(next);
+    // Each attempt during the switchover waits, and none fails.
+    await()
+        .atMost(RealCluster.SOON)
+        .until(() -> {
+          source.getConnection().close();
+          return cluster.primary().equals(next);
+        });
+    assertThat(lost.outcome(RealCluster.SOON)).isEqualTo(CommitOutcome.COMMITTED);
+  }
+
+  @Test
+  void readersLeaveAStandbyThatFallsBehind() throws SQLException {
+    try (PrimacyDataSource readers = ClientsBench.dataSource(cluster)) {
+      readers.setTargetServerType("secondary");
+      readers.setMaxLagBytes(500_000);
+      try (Connection reader = readers.getConnection();
+          Connection writer = source.getConnection()) {
+        NodeId slow = nodeOf(reader);
+        String _ = cluster.server(slow).sql("select pg_wal_replay_pause()");
+        try {
+          String _ =
+              select(
+                  writer,
+                  "select pg_logical_emit_message(true, 'x', repeat('x', 600000)) from generate_series(1, 3)");
+          await().atMost(RealCluster.SOON).until(() -> !reader.isValid(0));
+        } finally {
+          String _ = cluster.server(slow).sql("select pg_wal_replay_resume()");
+        }
+        await().atMost(RealCluster.SOON).until(() -> reader.isValid(0));
+      }
+    }
+  }
+
+  @Test
+  void theDocumentedPoolPassesRefusalsOnAsTheyAre() throws IOException, SQLException {
+    Properties settings = new Properties();
+    settings.load(new StringReader(OtherProgram.documented("properties")));
+    settings.replace(
+        "dataSource.managers", cluster.plan().managerAddresses().getFirst().toString());
+    settings.replace("dataSource.cluster", "demo");
+    settings.replace("dataSource.certificates", "");
+    settings.replace("dataSource.databaseName", "postgres");
+    settings.replace("password", cluster.connectionString().password());
+    settings.put("maximumPoolSize", "1");
+    try (HikariDataSource pool = new HikariDataSource(new HikariConfig(settings));
+        PrimacyDataSource inner = pool.unwrap(PrimacyDataSource.class);
+        Connection client = pool.getConnection()) {
+      client.setAutoCommit(false);
+      assertThat(
+              select(
+                  client,
+                  "select current_database(); create temp table orders (id int unique initially deferred)"))
+          .isEqualTo("postgres");
+      String _ = select(client, "insert into orders values (1), (1) returning id");
+      assertThatThrownBy(client::commit).hasFieldOrPropertyWithValue("SQLState", "23505");
+      assertThatThrownBy(() -> inner.getConnection("app", "wrong"))
+          .hasFieldOrPropertyWithValue("SQLState", "28P01");
+    }
+  }
+
+  private FutureTask<UnansweredCommitException> commitThatWaits(Connection client)
+      throws SQLException {
+    NodePostgres server = cluster.server(nodeOf(client));
+    String waits =
+        "select wait_event from pg_stat_activity where pid = "
+            + select(client, "select pg_backend_pid()");
+    FutureTask<UnansweredCommitException> commit =
+        new FutureTask<>(
+            () -> catchThrowableOfType(UnansweredCommitException.class, client::commit));
+    Thread.startVirtualThread(commit);
+    await().until(() -> server.sql(waits).equals("SyncRep"));
+    return commit;
+  }
+
+  private NodeId nodeOf(Connection client) throws SQLException {
+    String host = select(client, "select host(inet_server_addr())");
+    return cluster.plan().nodes().stream()
+        .filter(node -> node.postgres().host().equals(host))
+        .findAny()
+        .orElseThrow()
+        .id();
+  }
+
+  private static String select(Connection client, String sql) throws SQLException {
+    try (Statement statement = client.createStatement()) {
+      statement.execute(sql);
+      ResultSet row = statement.getResultSet();
+      row.next();
+      return row.getString(1);
+    }
+  }
+}
