@@ -18,6 +18,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;
 import org.apache.ratis.thirdparty.io.grpc.ServerTransportFilter;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,9 +67,10 @@ final class LeaderCrashDetector extends ServerTransportFilter implements AutoClo
   }
 
   @Override
-  public void transportTerminated(Attributes transport) {
-    // gRPC also reports connections that never carried calls, and those of followers.
-    if (told.compareAndSet(false, true)) {
+  public void transportTerminated(@Nullable Attributes transport) {
+    // gRPC passes null if the handshake never ended. Strangers must not make this member probe the
+    // leader.
+    if (transport != null && told.compareAndSet(false, true)) {
       later(this::startLooking, 0);
     }
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -94,6 +95,11 @@ final class LeaderGoneIT {
       String leader = group.leader();
 
       group.othersThan(leader).forEach(id -> group.network().refuse(id, leader));
+      for (String id : group.othersThan(leader)) {
+        new Socket(group.member(id).host(), group.member(id).port()).close();
+      }
+      assertGoesOnLeading(group, leader); // a stranger's connection starts no check
+
       group.othersThan(leader).forEach(group::breakAConnectionOf);
 
       await().atMost(TestGroup.PATIENCE).until(() -> !group.leader().equals(leader));

@@ -22,6 +22,8 @@ final class AgentStream implements StreamObserver<AgentMessage> {
 
   private static final long ANSWER_NANOS = 1_000_000_000L;
 
+  private static final int READ_AHEAD = 16;
+
   private final AgentStreams streams;
   private final ServerCallStreamObserver<ManagerMessage> answers;
   // Guarded by answers.
@@ -41,6 +43,9 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     this.answers = answers;
     // With this handler, gRPC ignores messages on a cancelled stream instead of throwing.
     answers.setOnCancelHandler(this::gone);
+    // Otherwise each message waits for a turn of the port's thread. If that thread is busy, the
+    // reports become older and older.
+    answers.request(READ_AHEAD);
   }
 
   boolean isLive() {
