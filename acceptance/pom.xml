@@ -25,20 +25,6 @@
       </exclusions>
     </dependency>
     <dependency>
-      <!-- Is tested before, so that its search does not slow the hosts down. -->
-      <groupId>dev.primacy</groupId>
-      <artifactId>primacy-simulation</artifactId>
-      <version>${project.version}</version>
-      <type>pom</type>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
       <!-- Is tested before, so that its clusters do not slow the hosts down. -->
       <groupId>dev.primacy</groupId>
       <artifactId>primacy-chaos</artifactId>

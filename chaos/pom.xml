@@ -152,6 +152,14 @@
       <version>${project.version}</version>
     </dependency>
         <dependency>
+          <!-- Not used. With a parallel build, it keeps the seed search from slowing these tests down. -->
+          <groupId>dev.primacy</groupId>
+          <artifactId>primacy-simulation</artifactId>
+          <version>${project.version}</version>
+          <type>pom</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <!-- A strict parser for the text format of the metrics page. -->
           <groupId>dev.primacy</groupId>
           <artifactId>primacy-metrics</artifactId>

@@ -20,12 +20,16 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** An operator changes the configuration files of all hosts while a client writes. */
 @Tag(RealCluster.SHARING_HOSTS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class HostFileIT {
 
   private static final int SOME_ROWS = 200;
@@ -47,6 +51,7 @@ class HostFileIT {
   }
 
   @Test
+  @Order(1) // the other test leaves a setting that overrides the file
   void changedFilesApplyByAReloadAndTheRestByARollingRestart() throws IOException {
     for (PlannedNode node : cluster.plan().nodes()) {
       String text = Files.readString(node.config());
