@@ -173,6 +173,8 @@ final class DebianHosts implements AutoCloseable {
           // What systemd needs as the first process, and the virtual IP address.
           config
               .withCapAdd(Capability.SYS_ADMIN, Capability.NET_ADMIN)
+              // No name server is there, so the name of a lost host fails at once.
+              .withDns("127.0.0.1")
               .withSecurityOpts(List.of("seccomp=unconfined"))
               .withBinds(
                   Stream.of(Path.of("/sys/fs/cgroup"), NEWEST_POSTGRESQL)

@@ -7,9 +7,11 @@ import dev.primacy.core.observation.ProbeResult.Answer;
 import dev.primacy.metrics.AgentMetric;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.monitor.ConnectionProbe;
+import dev.primacy.monitor.HostNames;
 import dev.primacy.wire.ApiEnums;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -22,6 +24,7 @@ final class PeerProber {
 
   private final Consumer<PeerProbed> answers;
   private final Metrics metrics;
+  private final HostNames names = new HostNames();
   private final ConnectionProbe probe = ConnectionProbe.DEFAULT;
   private final Set<Address> underWay = ConcurrentHashMap.newKeySet();
 
@@ -39,8 +42,11 @@ final class PeerProber {
   private void look(ProbePeer ask, Address address) {
     try {
       long since = System.nanoTime();
-      probe
-          .of(address)
+      // This node's PostgreSQL could not connect to a name without an address either.
+      names
+          .current(address)
+          .map(probe::of)
+          .orElse(Optional.of(Answer.TIMED_OUT))
           .ifPresent(answer -> {
             metrics.time(
                 AgentMetric.PROBE,

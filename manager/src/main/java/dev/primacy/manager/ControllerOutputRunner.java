@@ -79,6 +79,10 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
   }
 
   private void judged(ClusterId cluster, NodeId node, VerdictWithEvidence judgement) {
+    log.state()
+        .find(cluster)
+        .ifPresent(state ->
+            state.nodes().ids().forEach(id -> address(cluster, id).ifPresent(prober::expect)));
     metrics.count(
         ManagerMetric.VERDICTS, cluster.name(), ApiValueMapper.label(judgement.verdict()));
     LOG.info(

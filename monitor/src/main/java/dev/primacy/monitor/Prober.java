@@ -21,6 +21,7 @@ public final class Prober {
   private static final int MOST_AT_ONCE = 64;
 
   private final ManagerId observer;
+  private final HostNames names = new HostNames();
   private final Function<Address, Optional<Answer>> look;
   private final Semaphore free = new Semaphore(MOST_AT_ONCE);
   private final ConcurrentHashMap<Address, Boolean> busy = new ConcurrentHashMap<>();
@@ -53,12 +54,20 @@ public final class Prober {
         .name("probe")
         .start(() -> {
           try {
-            look.apply(address).ifPresent(a -> result.accept(new ProbeResult(observer, a, now())));
+            names
+                .last(address)
+                .flatMap(look)
+                .ifPresent(a -> result.accept(new ProbeResult(observer, a, now())));
           } finally {
             free.release();
             busy.remove(address);
           }
         });
+  }
+
+  /** Notes the IP address of a server, so that it can be probed even if its name vanishes. */
+  public void expect(Address address) {
+    names.learn(address);
   }
 
   private static MonoTime now() {

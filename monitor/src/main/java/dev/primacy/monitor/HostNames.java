@@ -1,0 +1,92 @@
+package dev.primacy.monitor;
+
+import dev.primacy.core.cluster.Address;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Looks up host names within a time limit, and remembers the last answer. A name may vanish
+ * together with its host, and so may the name server.
+ */
+public final class HostNames {
+  private static final Pattern IP_ADDRESS = Pattern.compile("[0-9.]+|.*:.*");
+  private static final Duration LIMIT = Duration.ofMillis(800);
+
+  private final Function<String, Optional<String>> resolver;
+  private final Map<String, String> known = new ConcurrentHashMap<>();
+  private final Map<String, CompletableFuture<Optional<String>>> lookups =
+      new ConcurrentHashMap<>();
+  // A lookup that hangs would occupy one of the few carriers of all virtual threads.
+  private final Executor threads =
+      Executors.newCachedThreadPool(Thread.ofPlatform().name("lookup").daemon().factory());
+
+  public HostNames() {
+    this(HostNames::resolve);
+  }
+
+  HostNames(Function<String, Optional<String>> resolver) {
+    this.resolver = resolver;
+  }
+
+  /** Begins a lookup for later use, and returns at once. */
+  void learn(Address address) {
+    var _ = lookUp(address.host());
+  }
+
+  /** Returns the IP address that the name has now; empty if there is none in time. */
+  public Optional<Address> current(Address address) {
+    if (IP_ADDRESS.matcher(address.host()).matches()) {
+      return Optional.of(address);
+    }
+    return lookUp(address.host())
+        .copy()
+        .completeOnTimeout(Optional.empty(), LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+        .join()
+        .map(ip -> new Address(ip, address.port()));
+  }
+
+  /** Returns the IP address that the name had last, and renews it for the next call. */
+  Optional<Address> last(Address address) {
+    String ip = known.get(address.host());
+    if (ip == null) {
+      return current(address);
+    }
+    learn(address);
+    return Optional.of(new Address(ip, address.port()));
+  }
+
+  private synchronized CompletableFuture<Optional<String>> lookUp(String host) {
+    CompletableFuture<Optional<String>> lookup = lookups.get(host);
+    if (lookup == null || lookup.isDone()) {
+      lookup =
+          CompletableFuture.supplyAsync(
+              () -> {
+                Optional<String> found = resolver.apply(host);
+                found.ifPresent(ip -> known.put(host, ip));
+                return found;
+              },
+              threads);
+      lookups.put(host, lookup);
+    }
+    return lookup;
+  }
+
+  private static Optional<String> resolve(String host) {
+    try {
+      return Stream.of(InetAddress.getAllByName(host)).findFirst().map(InetAddress::getHostAddress);
+    } catch (UnknownHostException e) {
+      return Optional.empty();
+    }
+  }
+}
