@@ -16,7 +16,7 @@ import java.util.Optional;
 /** A virtual IP address, and the network interface of this host that can hold it. */
 record VirtualIpAddress(String address, String device) {
   /** The kernel removes the address unless it is renewed within this time. A restart takes less. */
-  static final Duration LIFETIME = Duration.ofSeconds(15);
+  static final Duration LIFETIME = Duration.ofSeconds(30);
 
   private static final Duration FOR_COMMAND = Duration.ofSeconds(5);
 
