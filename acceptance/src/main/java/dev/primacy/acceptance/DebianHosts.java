@@ -173,7 +173,7 @@ final class DebianHosts implements AutoCloseable {
           // What systemd needs as the first process, and the virtual IP address.
           config
               .withCapAdd(Capability.SYS_ADMIN, Capability.NET_ADMIN)
-              // No name server is there, so the name of a lost host fails at once.
+              // The name of a lost host is passed on to this address, where no server answers.
               .withDns("127.0.0.1")
               .withSecurityOpts(List.of("seccomp=unconfined"))
               .withBinds(
