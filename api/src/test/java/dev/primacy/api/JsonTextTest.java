@@ -32,7 +32,8 @@ class JsonTextTest {
               "primary": {
                 "node": "pg1",
                 "address": "a:1",
-                "certain": false
+                "certain": false,
+                "timeline_ends": []
               },
               "nodes": [],
               "begun_epoch": 0

@@ -121,7 +121,11 @@ final class ScriptedPeer implements AutoCloseable {
                         .setCertain(certain))
                 .addNodes(TopologyNode.newBuilder().setName("n1").setMayServeReads(true))
                 .addNodes(
-                    TopologyNode.newBuilder().setName("n2").setMayServeReads(true).setLagBytes(7)))
+                    TopologyNode.newBuilder()
+                        .setName("n2")
+                        .setAddress("n2.example:5432")
+                        .setMayServeReads(true)
+                        .setLagBytes(7)))
         .build();
   }
 
