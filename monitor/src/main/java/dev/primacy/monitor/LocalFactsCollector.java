@@ -18,6 +18,7 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.Postmaster;
 import dev.primacy.postgres.ServerState;
+import dev.primacy.postgres.TwinTimelines;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -50,6 +51,7 @@ public final class LocalFactsCollector implements AutoCloseable {
 
   private final DataMountCheck volume;
   private boolean volumeNoted;
+  private int twinsCheckedOn;
 
   public LocalFactsCollector(
       LocalInstance instance,
@@ -171,6 +173,7 @@ public final class LocalFactsCollector implements AutoCloseable {
     Optional<Postmaster> running = instance.postmaster();
     if (notes.turnTo(running.map(Postmaster::incarnation).orElse(0L))) {
       marker.forgetReplayed();
+      twinsCheckedOn = 0;
       markerReadAt = Lsn.ZERO;
     }
     if (running.isEmpty()) {
@@ -208,6 +211,10 @@ public final class LocalFactsCollector implements AutoCloseable {
 
   private ObservedServer primary(ServerState state) throws IOException {
     int timeline = state.timeline().orElse(Timeline.FIRST.number());
+    if (twinsCheckedOn != timeline) {
+      new TwinTimelines(instance.directory().history()).forget(timeline);
+      twinsCheckedOn = timeline;
+    }
     Lsn flushed = WalEnd.flushed(instance.directory(), state);
     List<ObservedServer.Walsender> walsenders = new ArrayList<>();
     for (ObservedServer.Walsender walsender : state.walsenders()) {
@@ -247,10 +254,15 @@ public final class LocalFactsCollector implements AutoCloseable {
     if (end.isEmpty()) {
       return new ObservedServer.Unresponsive("no WAL file contains the end of its WAL");
     }
-    Lineage lineage = instance.directory().history().lineage(end.get().timeline().number());
+    int timeline = end.get().timeline().number();
+    if (twinsCheckedOn != timeline) {
+      new TwinTimelines(instance.directory().history()).expose(timeline);
+      twinsCheckedOn = timeline;
+    }
+    Lineage lineage = instance.directory().history().lineage(timeline);
     Optional<ObservedServer.Upstream> upstream = upstream(state);
     return new ObservedServer.Standby(
-        end.get(),
+        new Position(lineage.current(), end.get().lsn()),
         lineage,
         settled.isPresent(),
         upstream,

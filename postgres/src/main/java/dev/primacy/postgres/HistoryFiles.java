@@ -65,7 +65,7 @@ public record HistoryFiles(Path wal) {
     return forks(timeline, text(timeline));
   }
 
-  private String text(int timeline) throws IOException {
+  String text(int timeline) throws IOException {
     return DurableFiles.read(file(timeline)).orElse("");
   }
 

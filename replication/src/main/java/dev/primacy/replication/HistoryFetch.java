@@ -6,17 +6,20 @@ import dev.primacy.postgres.HistoryFiles;
 import dev.primacy.postgres.HostOwnedFiles;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.TextWithAnyBytes;
+import dev.primacy.postgres.TwinTimelines;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Properties;
 
 /**
- * Copies the timeline history files that a base backup omits. The backup contains only the newest
- * one, but a standby that follows this node later requests all of them.
+ * Fetches the timeline history files of another node. A base backup contains only the newest one,
+ * but a standby that follows this node later requests all of them.
  */
 final class HistoryFetch {
 
@@ -39,24 +42,40 @@ final class HistoryFetch {
         Statement statement = connection.createStatement()) {
       for (int timeline = 2; timeline <= own; timeline++) {
         if (!copy.exists(timeline)) {
-          fetch(statement, timeline, copy);
+          Optional<String> text = fetch(statement, timeline);
+          if (text.isPresent()) {
+            DurableFiles.write(copy.file(timeline), text.get());
+          }
         }
       }
     }
   }
 
-  private static void fetch(Statement statement, int timeline, HistoryFiles copy)
-      throws SQLException, IOException {
-    try (ResultSet file = statement.executeQuery("TIMELINE_HISTORY " + timeline)) {
-      if (file.next()) {
-        String text = TextWithAnyBytes.decode(file.getBytes(2));
-        DurableFiles.write(copy.file(timeline), text);
+  /** Returns the first timeline from {@code first} on of which the source has a twin. */
+  OptionalInt twin(HistoryFiles own, int first) throws SQLException, IOException {
+    int newest = own.newestNumber();
+    try (Connection connection = connect(config, source);
+        Statement statement = connection.createStatement()) {
+      for (int timeline = Math.max(2, first); timeline <= newest; timeline++) {
+        if (new TwinTimelines(own).isTwin(timeline, fetch(statement, timeline).orElse(""))) {
+          return OptionalInt.of(timeline);
+        }
       }
+    }
+    return OptionalInt.empty();
+  }
+
+  private static Optional<String> fetch(Statement statement, int timeline) throws SQLException {
+    try (ResultSet file = statement.executeQuery("TIMELINE_HISTORY " + timeline)) {
+      return file.next()
+          ? Optional.of(TextWithAnyBytes.decode(file.getBytes(2)))
+          : Optional.empty();
     } catch (SQLException e) {
       // The source has no file for this number, so its history does not contain it.
       if (!UNDEFINED_FILE.equals(e.getSQLState())) {
         throw e;
       }
+      return Optional.empty();
     }
   }
 

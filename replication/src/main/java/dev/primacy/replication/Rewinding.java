@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -113,11 +114,19 @@ final class Rewinding {
   }
 
   private EffectOutcome keepWhatWillBeGone(List<String> said, Deadline deadline)
-      throws IOException {
+      throws IOException, SQLException {
     Optional<Fork> parting = said.stream().flatMap(l -> parting(l).stream()).findFirst();
     Matcher need = NEED.matcher(said.isEmpty() ? "" : said.getLast());
     if (parting.isEmpty() || !need.matches()) {
       return EffectOutcome.failed("pg_rewind found nothing to rewind: " + said);
+    }
+    OptionalInt twin =
+        new HistoryFetch(config, source)
+            .twin(config.directory().history(), parting.get().timeline());
+    if (twin.isPresent()) {
+      return EffectOutcome.failed(
+          "%s has another timeline %d than this node, and pg_rewind cannot tell them apart"
+              .formatted(source, twin.getAsInt()));
     }
     if (!isWorthIt(Long.parseLong(need.group(1)), Long.parseLong(need.group(2)))) {
       return EffectOutcome.failed(

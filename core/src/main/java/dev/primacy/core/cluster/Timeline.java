@@ -35,6 +35,14 @@ public record Timeline(int number, long id) implements Comparable<Timeline> {
     return new Timeline(Math.toIntExact(epoch.number()), decision);
   }
 
+  /**
+   * Whether Primacy has ordered it. Its id is then a log index. The id of any other timeline is a
+   * hash of 63 bits, and so almost certainly larger.
+   */
+  public boolean isOrdered() {
+    return id > 0 && id < 1L << 32;
+  }
+
   /** Whether its number is lower. */
   public boolean isBelow(Timeline other) {
     return number < other.number;

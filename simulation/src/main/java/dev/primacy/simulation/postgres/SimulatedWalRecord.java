@@ -132,10 +132,26 @@ public final class SimulatedWalRecord {
       return this;
     }
     SimulatedWalRecord before = copied(source.parent);
-    Lineage line = before.timeline().isBelow(source.timeline()) ? source.lineage : before.lineage;
     // A history file that is there is not fetched again, so the timeline keeps the id it had here.
+    Lineage line =
+        before.timeline().isBelow(source.timeline()) ? before.lineageOn(source) : before.lineage;
     Position end = new Position(line.current(), source.lsn());
     return new SimulatedWalRecord(before, source.content, end, line, source.marker);
+  }
+
+  /**
+   * Returns the history that the agent reports if {@code next} of a later timeline follows this
+   * record. It notices if this record is on a twin of one of that timeline's ordered ancestors.
+   */
+  private Lineage lineageOn(SimulatedWalRecord next) {
+    boolean throughTwin =
+        next.lineage.branches().stream()
+            .map(Position::timeline)
+            .anyMatch(
+                t -> t.isOrdered() && t.number() == timeline().number() && !t.equals(timeline()));
+    return throughTwin
+        ? lineage.forkedAt(lsn(), new Timeline(next.timeline().number(), timeline().id()))
+        : next.lineage;
   }
 
   @Override

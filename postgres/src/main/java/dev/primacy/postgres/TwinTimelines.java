@@ -1,0 +1,71 @@
+package dev.primacy.postgres;
+
+import dev.primacy.core.cluster.Position;
+import dev.primacy.core.cluster.Timeline;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Finds twins: two timelines with the same number, of which one was begun by hand. PostgreSQL and
+ * {@code pg_rewind} take them for one.
+ *
+ * <p>A standby that has replayed one twin can continue with WAL of the other, if a record ends at
+ * the same position in both. The history file of the next timeline then names the twin that the
+ * standby has not replayed. But the twin's own file still tells, because PostgreSQL never fetches a
+ * history file twice.
+ */
+public record TwinTimelines(HistoryFiles history) {
+  /**
+   * Corrects the history of a standby's timeline, if the standby has reached it through a twin. The
+   * timeline then has an ID of its own, so the standby counts as diverged.
+   */
+  public void expose(int timeline) throws IOException {
+    List<Timeline> twins = amongAncestors(timeline);
+    if (twins.isEmpty()) {
+      return;
+    }
+    int twin = twins.getFirst().number();
+    StringBuilder text = new StringBuilder(HistoryFileTimelineIds.upTo(twin, history.text(twin)));
+    for (HistoryFiles.Fork fork : history.forks(timeline)) {
+      if (fork.timeline() >= twin) {
+        text.append(
+            "%d\t%s\tcontinued with WAL of another history\n"
+                .formatted(fork.timeline(), fork.lsn()));
+      }
+    }
+    DurableFiles.write(history.file(timeline), text.toString());
+  }
+
+  /**
+   * Makes the older history files of a primary agree with its timeline. A restore from an archive
+   * can leave the file of a twin there, and every clone would then count as diverged.
+   */
+  public void forget(int timeline) throws IOException {
+    for (Timeline ancestor : amongAncestors(timeline)) {
+      int number = ancestor.number();
+      DurableFiles.write(
+          history.file(number), history.text(number) + HistoryFileTimelineIds.line(ancestor));
+    }
+  }
+
+  /** Returns the ancestors whose own history file belongs to a twin, oldest first. */
+  private List<Timeline> amongAncestors(int timeline) throws IOException {
+    List<Timeline> twins = new ArrayList<>();
+    for (Position branch : history.lineage(timeline).branches()) {
+      Timeline ancestor = branch.timeline();
+      if (ancestor.isOrdered()
+          && !history.text(ancestor.number()).contains(HistoryFileTimelineIds.line(ancestor))
+          && history.isTrue(ancestor.number())) {
+        twins.add(ancestor);
+      }
+    }
+    return twins;
+  }
+
+  /** Returns whether another node's history file for this number belongs to a twin of ours. */
+  public boolean isTwin(int timeline, String otherFile) throws IOException {
+    Long other = HistoryFileTimelineIds.read(otherFile).get(timeline);
+    return other != null && history.isTrue(timeline) && other != history.timeline(timeline).id();
+  }
+}

@@ -1,0 +1,124 @@
+package dev.primacy.replication;
+
+import static dev.primacy.replication.DivergedServers.rows;
+import static dev.primacy.replication.DivergedServers.run;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.cluster.DurabilityRule;
+import dev.primacy.core.cluster.Lineage;
+import dev.primacy.core.cluster.Timeline;
+import dev.primacy.core.node.LocalEffect.Attach;
+import dev.primacy.core.node.LocalEffect.Clone;
+import dev.primacy.core.node.LocalEffect.Detach;
+import dev.primacy.core.node.LocalEffect.LoadRule;
+import dev.primacy.core.node.LocalEffect.Promote;
+import dev.primacy.core.node.LocalEffect.Rewind;
+import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.postgres.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.sql.SQLException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Tests nodes whose timeline 2 was begun by hand, at the same position as the ordered one. */
+@ExtendWith(OrdinaryUser.class)
+class TwinTimelinesIT {
+  @Test
+  void aStandbyThatChangedFromOneTwinToTheOtherIsDiverged() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestServer ordered = promote(cluster.detached("a"), 2);
+      TestServer byHand = promoteByHand(cluster.detached("b"));
+      TestServer standby = cluster.detached("c");
+      standby.does(new Attach(new ObservedServer.Upstream(byHand.address(), "c_21"), 21));
+      run(ordered, "create table public.t as select 1 as n");
+      run(byHand, "create table public.t as select 9 as n");
+      TestCluster.await().ignoreExceptions().until(() -> rows(standby).equals("9"));
+      stopInNextSegment(ordered);
+      stopInNextSegment(byHand);
+      standby.does(new Detach());
+      startOnTimeline3(ordered);
+      run(ordered, "create table public.later ()");
+
+      TestCluster.attach(standby, ordered, 22);
+
+      TestCluster.await()
+          .until(() -> standby.sql("select to_regclass('public.later') is null").equals("f"));
+      assertThat(rows(standby)).as("PostgreSQL notices nothing").isNotEqualTo(rows(ordered));
+      assertThat(ordered.primary().lineage().contains(standby.standby().end())).isFalse();
+    }
+  }
+
+  @Test
+  void aTwinIsNotRewound() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestServer ordered = promote(cluster.detached("a"), 2);
+      TestServer byHand = promoteByHand(cluster.detached("b"));
+      run(ordered, "create table public.t as select 1 as n");
+      run(byHand, "create table public.t as select 9 as n");
+      stopInNextSegment(ordered);
+      stopInNextSegment(byHand);
+      startOnTimeline3(ordered);
+      Files.deleteIfExists(byHand.config.dataDir().resolve("standby.signal"));
+      byHand.restartByHand();
+      run(byHand, "create table public.more as select generate_series(1, 1000)");
+      byHand.stopCleanly();
+
+      // pg_rewind would succeed, and leave the 9 in the table.
+      if (!byHand.local.perform(new Rewind(ordered.address(), 41))) {
+        assertThat(byHand.facts().trouble().orElseThrow()).contains("another timeline 2");
+        byHand.does(new Clone(ordered.address(), 41));
+      }
+
+      byHand.does(new StartDetached());
+      assertThat(rows(byHand)).isEqualTo("1");
+    }
+  }
+
+  @Test
+  void theFileOfATwinOnAPrimaryDoesNotMakeItsClonesDiverged() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestServer primary = promote(cluster.detached("a"), 2);
+      primary.stopCleanly();
+      startOnTimeline3(primary);
+      DurableFiles.write(primary.config.directory().history().file(2), "1\t0/1000028\tby hand\n");
+      primary.restartAgent();
+      Lineage lineage = primary.primary().lineage();
+
+      TestServer clone = cluster.server("b");
+      clone.does(new Clone(primary.address(), 41));
+      clone.does(new StartDetached());
+
+      assertThat(lineage.contains(clone.standby().end())).isTrue();
+    }
+  }
+
+  private static TestServer promote(TestServer server, int timeline) {
+    TestCluster.await().until(() -> server.standby().settled());
+    server.does(
+        new Promote(
+            new Timeline(timeline, 4700L + timeline),
+            10L + timeline,
+            DurabilityRule.NONE_REQUIRED));
+    return server;
+  }
+
+  private static TestServer promoteByHand(TestServer server) throws SQLException {
+    assertThat(server.sql("select pg_promote()")).isEqualTo("t");
+    server.does(new LoadRule(12, DurabilityRule.NONE_REQUIRED));
+    return server;
+  }
+
+  private static void startOnTimeline3(TestServer server) {
+    server.does(new StartDetached());
+    promote(server, 3);
+  }
+
+  /** Ends the WAL with a checkpoint whose position is the same on both twins. */
+  private static void stopInNextSegment(TestServer server) throws IOException, SQLException {
+    run(server, "checkpoint");
+    run(server, "select pg_switch_wal()");
+    server.stopCleanly();
+  }
+}
