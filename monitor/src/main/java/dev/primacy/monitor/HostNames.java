@@ -35,7 +35,8 @@ public final class HostNames {
     this(HostNames::resolve);
   }
 
-  HostNames(Function<String, Optional<String>> resolver) {
+  /** Uses another resolver, which may block. */
+  public HostNames(Function<String, Optional<String>> resolver) {
     this.resolver = resolver;
   }
 
@@ -56,14 +57,19 @@ public final class HostNames {
         .map(ip -> new Address(ip, address.port()));
   }
 
-  /** Returns the IP address that the name had last, and renews it for the next call. */
-  Optional<Address> last(Address address) {
-    String ip = known.get(address.host());
-    if (ip == null) {
-      return current(address);
+  /** Returns the IP address that the name had last. Waits only if it has had none yet. */
+  public Optional<Address> last(Address address) {
+    return known(address).or(() -> current(address));
+  }
+
+  /** Returns at once the IP address that the name had last, and renews it for the next call. */
+  public Optional<Address> known(Address address) {
+    if (IP_ADDRESS.matcher(address.host()).matches()) {
+      return Optional.of(address);
     }
     learn(address);
-    return Optional.of(new Address(ip, address.port()));
+    return Optional.ofNullable(known.get(address.host()))
+        .map(ip -> new Address(ip, address.port()));
   }
 
   private synchronized CompletableFuture<Optional<String>> lookUp(String host) {

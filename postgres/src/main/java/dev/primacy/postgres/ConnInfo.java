@@ -16,7 +16,7 @@ public record ConnInfo(Map<String, String> words) {
   /**
    * Parses a connection string as PostgreSQL does. Of an invalid string it reads the valid part.
    */
-  static ConnInfo parse(String text) {
+  public static ConnInfo parse(String text) {
     Map<String, String> words = new LinkedHashMap<>();
     int at = skipSpace(text, 0);
     while (at < text.length()) {
@@ -56,6 +56,13 @@ public record ConnInfo(Map<String, String> words) {
       at++;
     }
     return at;
+  }
+
+  /** Returns a copy in which {@code key} has this value. */
+  public ConnInfo with(String key, String value) {
+    Map<String, String> changed = new LinkedHashMap<>(words);
+    changed.put(key, value);
+    return new ConnInfo(changed);
   }
 
   public String text() {

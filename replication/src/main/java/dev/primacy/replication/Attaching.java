@@ -29,8 +29,10 @@ import java.util.SortedMap;
 final class Attaching {
 
   private final LocalInstance instance;
+  private final UpstreamIpAddress ipAddress;
 
-  Attaching(LocalInstance instance) {
+  Attaching(LocalInstance instance, UpstreamIpAddress ipAddress) {
+    this.ipAddress = ipAddress;
     this.instance = instance;
   }
 
@@ -64,7 +66,8 @@ final class Attaching {
     if (held.isPresent()) {
       new WalEndAtFollow(instance.directory()).note(held.get());
     }
-    SortedMap<String, String> settings = settings(order, upstream.get());
+    SortedMap<String, String> settings =
+        settings(ipAddress.addTo(conninfo(order, upstream.get()), upstream.get()));
     if (!state.settings().primaryConninfo().equals(settings.get(OwnedSettings.PRIMARY_CONNINFO))) {
       notes.forgetEnd();
     }
@@ -76,18 +79,18 @@ final class Attaching {
       Attach order, Address upstream, Postmaster postmaster, Position end) throws IOException {
     instance.directory().writeToken(order.token());
     new WalEndAtFollow(instance.directory()).note(end);
-    new OwnedSettings(instance).write(settings(order, upstream));
+    new OwnedSettings(instance).write(settings(conninfo(order, upstream)));
     return EffectOutcome.doneIf(postmaster.signal(Libc.SIGHUP), "the server has ended");
   }
 
-  private SortedMap<String, String> settings(Attach order, Address upstream) throws IOException {
+  private SortedMap<String, String> settings(ConnInfo conninfo) throws IOException {
     SortedMap<String, String> settings =
         OwnedSettings.detached(instance.config(), instance.directory().majorVersion());
-    settings.put(OwnedSettings.PRIMARY_CONNINFO, conninfo(order, upstream));
+    settings.put(OwnedSettings.PRIMARY_CONNINFO, conninfo.text());
     return settings;
   }
 
-  private String conninfo(Attach order, Address upstream) {
+  private ConnInfo conninfo(Attach order, Address upstream) {
     Map<String, String> words = new LinkedHashMap<>();
     words.put("host", upstream.host());
     words.put("port", Integer.toString(upstream.port()));
@@ -99,6 +102,6 @@ final class Attaching {
     // setting of the server, because others need longer: a logical subscriber answers nothing while
     // it applies a large transaction.
     words.put("options", "-c wal_sender_timeout=2s");
-    return new ConnInfo(words).text();
+    return new ConnInfo(words);
   }
 }

@@ -23,6 +23,7 @@ import dev.primacy.core.node.LongRunningEffects;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.fencing.Detaching;
 import dev.primacy.fencing.Stopping;
+import dev.primacy.monitor.HostNames;
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.monitor.LocalFactsCollector;
 import dev.primacy.monitor.WalEnd;
@@ -69,6 +70,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private final HostSettingsWatch hostSettings;
   private final CatalogWatch catalog;
   private final UpstreamLogin login;
+  private final UpstreamIpAddress ipAddress;
   private final ServerLogRotation log;
   private final CloneSlots cloneSlots;
   private final Rebuilding rebuilding;
@@ -93,6 +95,14 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    */
   public LocalPostgres(
       LocalServerSettings config, Runnable onServerEnd, Consumer<Duration> committed) {
+    this(config, onServerEnd, committed, new HostNames());
+  }
+
+  LocalPostgres(
+      LocalServerSettings config,
+      Runnable onServerEnd,
+      Consumer<Duration> committed,
+      HostNames names) {
     this.config = config;
     this.instance = new LocalInstance(config);
     this.marker = new EpochMarkerTable(instance);
@@ -108,6 +118,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     this.pausedReplay = new PausedReplay(instance);
     this.splitRecord = new SplitRecord(instance);
     this.login = new UpstreamLogin(config);
+    this.ipAddress = new UpstreamIpAddress(instance, names);
     this.log = new ServerLogRotation(config.serverLog());
     this.look =
         new LocalFactsCollector(instance, notes, marker, checkpoints, onServerEnd, committed);
@@ -146,6 +157,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
           settings.keep(standby);
           retention.end();
           pausedReplay.keepOn(standby);
+          ipAddress.keepOn();
           splitRecord.keepOn(standby);
           found = login.keepOn(standby.upstream());
           known = hostSettings.keep(facts);
@@ -295,7 +307,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       case StopCleanly _ -> new Stopping(instance).beginCleanly();
       case Checkpoint order -> checkpoints.begin(order.number(), notes.life());
       case Detach _ -> new Detaching(instance, notes).run(deadline);
-      case Attach order -> new Attaching(instance).run(order, notes, deadline);
+      case Attach order -> new Attaching(instance, ipAddress).run(order, notes, deadline);
       case Promote order -> promote(order, deadline);
       case LoadRule order -> load(order, deadline);
       case WriteMarker order -> mark(order);
