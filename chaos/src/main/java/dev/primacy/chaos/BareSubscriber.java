@@ -1,5 +1,8 @@
 package dev.primacy.chaos;
 
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.WireFormat;
+import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.api.v1.WatchTopologyResponse;
 import java.io.EOFException;
@@ -103,12 +106,45 @@ final class BareSubscriber {
         type == DATA && at < payload.limit();
         at += GRPC_PREFIX + payload.getInt(at + 1)) {
       long epoch =
-          WatchTopologyResponse.parseFrom(payload.slice(at + GRPC_PREFIX, payload.getInt(at + 1)))
-              .getTopology()
-              .getEpoch();
+          epoch(
+              CodedInputStream.newInstance(
+                  payload.slice(at + GRPC_PREFIX, payload.getInt(at + 1))));
       if (epoch > informed.epoch()) {
         informed = new Informed(epoch, WallClock.millis());
       }
     }
+  }
+
+  /** Reads only the epoch of a message; 0 for a heartbeat. */
+  private static long epoch(CodedInputStream message) throws IOException {
+    if (WireFormat.getTagFieldNumber(message.readTag())
+        != WatchTopologyResponse.TOPOLOGY_FIELD_NUMBER) {
+      return 0;
+    }
+    int _ = message.pushLimit(message.readRawVarint32());
+    for (int tag = message.readTag(); tag != 0; tag = message.readTag()) {
+      if (WireFormat.getTagFieldNumber(tag) == Topology.EPOCH_FIELD_NUMBER) {
+        return message.readUInt64();
+      }
+      boolean _ = message.skipField(tag);
+    }
+    return 0;
+  }
+
+  /** Returns the shortest frame that tells a subscriber of this epoch. */
+  static ByteBuffer frameOf(long epoch) {
+    byte[] message =
+        WatchTopologyResponse.newBuilder()
+            .setTopology(Topology.newBuilder().setEpoch(epoch))
+            .build()
+            .toByteArray();
+    return ByteBuffer.allocateDirect(HEADER + GRPC_PREFIX + message.length)
+        .putInt((GRPC_PREFIX + message.length) << 8 | DATA)
+        .put((byte) 0)
+        .putInt(1)
+        .put((byte) 0)
+        .putInt(message.length)
+        .put(message)
+        .flip();
   }
 }

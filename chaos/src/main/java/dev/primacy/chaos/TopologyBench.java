@@ -41,6 +41,11 @@ final class TopologyBench extends OneClusterBench {
     LocalCluster cluster = ground.cluster();
     long epoch = awaitWell(cluster);
     long memory = MemoryUsage.of(cluster).managers();
+    // This process holds both ends of these connections, and may not open more files than later.
+    int half = Math.ceilDiv(subscribers, 2);
+    print(
+        "physical floor of half as many (%d plain sockets)".formatted(half),
+        PlainSocketBroadcast.measure(half, PATIENCE));
     try (BareSubscribers all = new BareSubscribers()) {
       connect(cluster, all, epoch);
       List<Long> delays = new ArrayList<>();

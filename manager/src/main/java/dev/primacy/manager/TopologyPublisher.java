@@ -1,5 +1,7 @@
 package dev.primacy.manager;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import dev.primacy.api.v1.GetTopologyRequest;
 import dev.primacy.api.v1.GetTopologyResponse;
 import dev.primacy.api.v1.TopologyHeartbeat;
@@ -23,6 +25,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,6 +39,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
@@ -65,6 +69,8 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
   private final ScheduledExecutorService pusher;
   // While the pushing thread is busy, any number of updates queues only one task.
   private final AtomicBoolean pushDue = new AtomicBoolean();
+  private final AtomicLong changes = new AtomicLong();
+  private final AtomicBoolean newPrimary = new AtomicBoolean();
 
   /** What a subscriber is sent, and its state afterwards. */
   private record Update(List<WatchTopologyResponse> messages, TopologySubscriber after) {}
@@ -78,7 +84,7 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
     this.log = log;
     this.pusher = pusher;
     var _ =
-        pusher.scheduleAtFixedRate(
+        pusher.scheduleWithFixedDelay(
             this::beat, HEARTBEAT_MILLIS, HEARTBEAT_MILLIS, TimeUnit.MILLISECONDS);
   }
 
@@ -99,6 +105,10 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
     ClusterTopology topology = TopologyBuilder.of(snapshot.view());
     ClusterTopology before = topologies.put(topology.cluster(), topology);
     if (before == null || !before.equalsButForLag(topology)) {
+      changes.incrementAndGet();
+      if (before != null && !before.epoch().equals(topology.epoch())) {
+        newPrimary.set(true);
+      }
       if (pushDue.compareAndSet(false, true)) {
         pusher.execute(this::push);
       }
@@ -127,15 +137,27 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
   private void send(Collection<Subscriber> receivers, boolean withHeartbeat) {
     // Most subscribers are in the same state, so they share one update.
     Map<TopologySubscriber, Update> updates = new HashMap<>();
+    // Comparing two states takes longer than sending, but most also share the same object.
+    Map<TopologySubscriber, Update> same = new IdentityHashMap<>();
+    long version = changes.get();
     int count = 0;
     for (Subscriber subscriber : receivers) {
       if (subscriber.reads()) {
         subscriber.take(
-            updates.computeIfAbsent(subscriber.feed, feed -> update(feed, withHeartbeat)));
+            same.computeIfAbsent(
+                subscriber.feed,
+                state -> updates.computeIfAbsent(state, feed -> update(feed, withHeartbeat))));
       }
       if (++count % BATCH == 0) {
         ApiPort.awaitWrites();
-        updates.clear(); // the next batch gets the newest state
+        if (withHeartbeat && newPrimary.getAndSet(false)) {
+          send(subscribers, false); // heartbeats can wait
+        }
+        if (version != changes.get()) { // the next batch gets the newest state
+          version = changes.get();
+          updates.clear();
+          same.clear();
+        }
       }
     }
   }
@@ -151,7 +173,23 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
     if (withHeartbeat) {
       messages.add(heartbeat());
     }
-    return new Update(messages, after);
+    return new Update(messages.stream().map(TopologyPublisher::encoded).toList(), after);
+  }
+
+  /** Returns a message with the same bytes, which need not be encoded again for each subscriber. */
+  private static WatchTopologyResponse encoded(WatchTopologyResponse message) {
+    ByteString event =
+        message.hasTopology()
+            ? message.getTopology().toByteString()
+            : message.getHeartbeat().toByteString();
+    UnknownFieldSet.Field field =
+        UnknownFieldSet.Field.newBuilder().addLengthDelimited(event).build();
+    return WatchTopologyResponse.newBuilder()
+        .setUnknownFields(
+            UnknownFieldSet.newBuilder()
+                .addField(message.getEventCase().getNumber(), field)
+                .build())
+        .build();
   }
 
   @Override
