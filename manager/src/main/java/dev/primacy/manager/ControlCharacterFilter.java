@@ -1,5 +1,6 @@
 package dev.primacy.manager;
 
+import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import com.google.protobuf.Message;
@@ -8,7 +9,11 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 
 /**
@@ -20,6 +25,10 @@ final class ControlCharacterFilter implements ServerInterceptor {
 
   private static final Pattern CONTROL = Pattern.compile("[\\p{Cntrl}\\x80-\\x9F&&[^\\n\\t]]");
   private static final String REPLACEMENT = "\uFFFD";
+
+  // Reading all fields of every report by reflection took a third of a busy manager's time.
+  private static final Map<Descriptor, List<FieldDescriptor>> TEXT_FIELDS =
+      new ConcurrentHashMap<>();
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -36,17 +45,30 @@ final class ControlCharacterFilter implements ServerInterceptor {
   /** Returns the same object if it contains no control character, as almost always. */
   static Message clean(Message message) {
     Message.Builder cleaned = null;
-    for (var entry : message.getAllFields().entrySet()) {
-      FieldDescriptor field = entry.getKey();
-      if (field.getJavaType() == JavaType.STRING || field.getJavaType() == JavaType.MESSAGE) {
-        Object value = clean(entry.getValue());
-        if (!value.equals(entry.getValue())) {
+    for (FieldDescriptor field :
+        TEXT_FIELDS.computeIfAbsent(
+            message.getDescriptorForType(), ControlCharacterFilter::textFields)) {
+      if (!field.hasPresence() || message.hasField(field)) {
+        Object sent = message.getField(field);
+        Object value = clean(sent);
+        if (!value.equals(sent)) {
           cleaned = cleaned == null ? message.toBuilder() : cleaned;
           cleaned.setField(field, value);
         }
       }
     }
     return cleaned == null ? message : cleaned.build();
+  }
+
+  private static List<FieldDescriptor> textFields(Descriptor type) {
+    return type.getFields().stream().filter(field -> mayHoldText(field, new HashSet<>())).toList();
+  }
+
+  private static boolean mayHoldText(FieldDescriptor field, Set<Descriptor> visited) {
+    return field.getJavaType() == JavaType.STRING
+        || (field.getJavaType() == JavaType.MESSAGE
+            && visited.add(field.getMessageType())
+            && field.getMessageType().getFields().stream().anyMatch(f -> mayHoldText(f, visited)));
   }
 
   private static Object clean(Object value) {

@@ -51,7 +51,7 @@ public final class LocalFactsCollector implements AutoCloseable {
 
   private final DataMountCheck volume;
   private boolean volumeNoted;
-  private int twinsCheckedOn;
+  private TwinTimelines twins;
 
   public LocalFactsCollector(
       LocalInstance instance,
@@ -66,6 +66,7 @@ public final class LocalFactsCollector implements AutoCloseable {
     this.checkpoints = checkpoints;
     this.onServerEnd = onServerEnd;
     this.oldestWal = new OldestWal(instance.directory().segments());
+    this.twins = new TwinTimelines(instance.directory().history());
     this.closed = new ClosedStandbyCheck(instance, notes);
     this.volume = new DataMountCheck(instance.config().volumeNote());
     this.commits = new LocalCommitProbe(instance.config(), committed);
@@ -173,7 +174,7 @@ public final class LocalFactsCollector implements AutoCloseable {
     Optional<Postmaster> running = instance.postmaster();
     if (notes.turnTo(running.map(Postmaster::incarnation).orElse(0L))) {
       marker.forgetReplayed();
-      twinsCheckedOn = 0;
+      twins = new TwinTimelines(instance.directory().history());
       markerReadAt = Lsn.ZERO;
     }
     if (running.isEmpty()) {
@@ -211,10 +212,7 @@ public final class LocalFactsCollector implements AutoCloseable {
 
   private ObservedServer primary(ServerState state) throws IOException {
     int timeline = state.timeline().orElse(Timeline.FIRST.number());
-    if (twinsCheckedOn != timeline) {
-      new TwinTimelines(instance.directory().history()).forget(timeline);
-      twinsCheckedOn = timeline;
-    }
+    twins.forget(timeline);
     Lsn flushed = WalEnd.flushed(instance.directory(), state);
     List<ObservedServer.Walsender> walsenders = new ArrayList<>();
     for (ObservedServer.Walsender walsender : state.walsenders()) {
@@ -255,10 +253,7 @@ public final class LocalFactsCollector implements AutoCloseable {
       return new ObservedServer.Unresponsive("no WAL file contains the end of its WAL");
     }
     int timeline = end.get().timeline().number();
-    if (twinsCheckedOn != timeline) {
-      new TwinTimelines(instance.directory().history()).expose(timeline);
-      twinsCheckedOn = timeline;
-    }
+    twins.expose(timeline);
     Lineage lineage = instance.directory().history().lineage(timeline);
     Optional<ObservedServer.Upstream> upstream = upstream(state);
     return new ObservedServer.Standby(

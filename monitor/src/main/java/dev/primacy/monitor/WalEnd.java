@@ -37,7 +37,8 @@ public final class WalEnd {
     }
     Lsn whole = whole(directory, file.getAsInt(), upTo, segmentBytes);
     Lsn end = state.replayed().isAfter(whole) ? state.replayed() : whole;
-    OptionalInt timeline = directory.segments().timelineOf(end, segmentBytes);
+    OptionalInt timeline =
+        end.equals(upTo) ? file : directory.segments().timelineOf(end, segmentBytes);
     return timeline.isEmpty()
         ? Optional.empty()
         : Optional.of(new Position(directory.history().timeline(timeline.getAsInt()), end));

@@ -18,7 +18,9 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -116,5 +118,17 @@ public final class DurableFiles {
             return FileVisitResult.CONTINUE;
           }
         });
+  }
+
+  /** Returns the names in a directory. It is fast enough to list {@code pg_wal} at every look. */
+  static List<String> names(Path directory) throws IOException {
+    String[] names = directory.toFile().list();
+    if (names != null) {
+      return List.of(names);
+    }
+    // This way is slower, but its exception says what is wrong.
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.map(file -> file.getFileName().toString()).toList();
+    }
   }
 }

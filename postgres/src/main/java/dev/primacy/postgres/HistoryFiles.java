@@ -10,12 +10,12 @@ import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.Timeline;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -43,11 +43,17 @@ public record HistoryFiles(Path wal) {
   private static final String NEUTRAL = "1\t0/0\tnumber not used\n";
   private static final String SUFFIX = ".history";
   private static final HexFormat HEX = HexFormat.of().withUpperCase();
+  private static final Pattern NAME = Pattern.compile("[0-9A-F]{8}\\.history");
   private static final Pattern ENTRY =
       Pattern.compile("([1-9]\\d{0,8})\\s+([0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8})(?:\\s.*)?");
 
   /** The position at which a timeline ended. */
   public record Fork(int timeline, Lsn lsn) {}
+
+  private record Parsed(String text, List<Fork> forks, SortedMap<Integer, Long> ids) {}
+
+  // Each look at the server reads the same file several times, and it grows with every promotion.
+  private static volatile Parsed lastParsed = new Parsed("", List.of(), new TreeMap<>());
 
   public Path file(int timeline) {
     return wal.resolve(HEX.toHexDigits(timeline) + SUFFIX);
@@ -62,7 +68,18 @@ public record HistoryFiles(Path wal) {
    * no history file.
    */
   public List<Fork> forks(int timeline) throws IOException {
-    return forks(timeline, text(timeline));
+    return parse(timeline).forks();
+  }
+
+  private Parsed parse(int timeline) throws IOException {
+    String text = text(timeline);
+    Parsed parsed = lastParsed;
+    if (!parsed.text().equals(text)) {
+      parsed =
+          new Parsed(text, List.copyOf(forks(timeline, text)), HistoryFileTimelineIds.read(text));
+      lastParsed = parsed;
+    }
+    return parsed;
   }
 
   String text(int timeline) throws IOException {
@@ -103,8 +120,8 @@ public record HistoryFiles(Path wal) {
    * compute the same ID. The ID is saved, because PostgreSQL removes the record some day.
    */
   public Lineage lineage(int timeline) throws IOException {
-    String text = text(timeline);
-    List<Fork> forks = forks(timeline, text);
+    Parsed parsed = parse(timeline);
+    List<Fork> forks = parsed.forks();
     for (int i = 0; i < forks.size(); i++) {
       int next = i + 1 < forks.size() ? forks.get(i + 1).timeline() : timeline;
       if (forks.get(i).timeline() >= next) {
@@ -114,7 +131,7 @@ public record HistoryFiles(Path wal) {
     if (forks.isEmpty()) {
       return new Lineage(List.of(), new Timeline(timeline, 0));
     }
-    SortedMap<Integer, Long> ids = HistoryFileTimelineIds.read(text);
+    SortedMap<Integer, Long> ids = parsed.ids();
     SortedMap<Integer, Long> found = new TreeMap<>(ids);
     for (int i = 1; i <= forks.size(); i++) {
       int number = i < forks.size() ? forks.get(i).timeline() : timeline;
@@ -123,7 +140,7 @@ public record HistoryFiles(Path wal) {
       id.ifPresent(some -> found.put(number, some));
     }
     if (!found.equals(ids)) {
-      DurableFiles.write(file(timeline), HistoryFileTimelineIds.write(text, found));
+      DurableFiles.write(file(timeline), HistoryFileTimelineIds.write(parsed.text(), found));
     }
     List<Position> branches = new ArrayList<>();
     for (Fork fork : forks) {
@@ -229,26 +246,19 @@ public record HistoryFiles(Path wal) {
 
   /** Returns the highest timeline that has a history other than a neutral file. */
   public int newestNumber() throws IOException {
-    int highest = FIRST;
-    for (int timeline : numbers()) {
-      if (timeline > highest && isTrue(timeline)) {
-        highest = timeline;
+    for (int timeline : numbers().stream().sorted(Comparator.reverseOrder()).toList()) {
+      if (timeline > FIRST && isTrue(timeline)) {
+        return timeline;
       }
     }
-    return highest;
+    return FIRST;
   }
 
   private List<Integer> numbers() throws IOException {
-    List<Integer> numbers = new ArrayList<>();
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(wal, "*" + SUFFIX)) {
-      for (Path file : files) {
-        String name = file.getFileName().toString();
-        if (name.matches("[0-9A-F]{8}\\.history")) {
-          numbers.add(Integer.parseUnsignedInt(name.substring(0, 8), 16));
-        }
-      }
-    }
-    return numbers;
+    return DurableFiles.names(wal).stream()
+        .filter(name -> name.endsWith(SUFFIX) && NAME.matcher(name).matches())
+        .map(name -> HexFormat.fromHexDigits(name, 0, 8))
+        .toList();
   }
 
   private Path ready(int timeline) {

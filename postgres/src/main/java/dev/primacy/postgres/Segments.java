@@ -9,7 +9,6 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -17,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -28,6 +28,7 @@ public record Segments(Path wal) {
 
   private static final Pattern NAME = Pattern.compile("[0-9A-F]{24}");
 
+  private static final HexFormat HEX = HexFormat.of().withUpperCase();
   private static final int PIECE = 64 * 1024;
   // Each page header contains magic and flags, the timeline, and then the position of the page.
   private static final int PAGE_ADDRESS = 8;
@@ -52,11 +53,12 @@ public record Segments(Path wal) {
     // An end on a segment boundary belongs to the segment before it.
     long number = Long.divideUnsigned(end.value() - 1, segmentBytes);
     HistoryFiles history = new HistoryFiles(wal);
+    long perHigh = 0x1_0000_0000L / segmentBytes;
+    String ending =
+        HEX.toHexDigits((int) (number / perHigh)) + HEX.toHexDigits((int) (number % perHigh));
     List<Integer> there =
-        names().stream()
-            .map(name -> Segment.of(name, segmentBytes))
-            .filter(segment -> segment.number() == number)
-            .map(Segment::timeline)
+        names(ending).stream()
+            .map(name -> HexFormat.fromHexDigits(name, 0, 8))
             .sorted(Comparator.reverseOrder())
             .toList();
     for (int timeline : there) {
@@ -245,7 +247,11 @@ public record Segments(Path wal) {
 
   /** Returns the file of this timeline that contains the position; empty if it is missing. */
   Optional<Path> fileOf(int timeline, Lsn lsn) throws IOException {
+    String start = HEX.toHexDigits(timeline);
     for (String name : names()) {
+      if (!name.startsWith(start)) {
+        continue;
+      }
       Path file = wal.resolve(name);
       long bytes = Files.size(file);
       if (bytes > 0 && Segment.of(name, bytes).equals(new Segment(timeline, lsn.value() / bytes))) {
@@ -297,15 +303,13 @@ public record Segments(Path wal) {
   }
 
   private List<String> names() throws IOException {
-    List<String> names = new ArrayList<>();
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(wal)) {
-      for (Path file : files) {
-        String name = file.getFileName().toString();
-        if (NAME.matcher(name).matches()) {
-          names.add(name);
-        }
-      }
-    }
-    return names;
+    return names("");
+  }
+
+  private List<String> names(String ending) throws IOException {
+    return DurableFiles.names(wal).stream()
+        .filter(
+            name -> name.endsWith(ending) && name.length() == 24 && NAME.matcher(name).matches())
+        .toList();
   }
 }

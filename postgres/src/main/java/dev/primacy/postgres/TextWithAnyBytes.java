@@ -24,6 +24,10 @@ public final class TextWithAnyBytes {
   private TextWithAnyBytes() {}
 
   public static String decode(byte[] content) {
+    String usual = new String(content, UTF_8); // many times faster than a decoder
+    if (usual.indexOf('\uFFFD') < 0) {
+      return usual;
+    }
     CharsetDecoder decoder = UTF_8.newDecoder(); // it reports each byte that is not UTF-8
     ByteBuffer bytes = ByteBuffer.wrap(content);
     CharBuffer text = CharBuffer.allocate(content.length + 1);

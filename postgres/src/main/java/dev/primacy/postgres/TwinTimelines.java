@@ -15,7 +15,16 @@ import java.util.List;
  * standby has not replayed. But the twin's own file still tells, because PostgreSQL never fetches a
  * history file twice.
  */
-public record TwinTimelines(HistoryFiles history) {
+public final class TwinTimelines {
+  private final HistoryFiles history;
+  // The files of all timelines below this one have been compared.
+  private int checked;
+
+  /** The object remembers what it has compared, so it is valid for one start of the server. */
+  public TwinTimelines(HistoryFiles history) {
+    this.history = history;
+  }
+
   /**
    * Corrects the history of a standby's timeline, if the standby has reached it through a twin. The
    * timeline then has an ID of its own, so the standby counts as diverged.
@@ -34,7 +43,7 @@ public record TwinTimelines(HistoryFiles history) {
                 .formatted(fork.timeline(), fork.lsn()));
       }
     }
-    DurableFiles.write(history.file(timeline), text.toString());
+    DurableFiles.ensure(history.file(timeline), text.toString());
   }
 
   /**
@@ -51,14 +60,21 @@ public record TwinTimelines(HistoryFiles history) {
 
   /** Returns the ancestors whose own history file belongs to a twin, oldest first. */
   private List<Timeline> amongAncestors(int timeline) throws IOException {
+    if (timeline == checked) {
+      return List.of();
+    }
     List<Timeline> twins = new ArrayList<>();
     for (Position branch : history.lineage(timeline).branches()) {
       Timeline ancestor = branch.timeline();
       if (ancestor.isOrdered()
+          && ancestor.number() >= checked
           && !history.text(ancestor.number()).contains(HistoryFileTimelineIds.line(ancestor))
           && history.isTrue(ancestor.number())) {
         twins.add(ancestor);
       }
+    }
+    if (twins.isEmpty()) {
+      checked = timeline;
     }
     return twins;
   }

@@ -28,7 +28,8 @@ import java.util.Optional;
  */
 final class Promoting {
 
-  private static final Duration INTERVAL = Duration.ofMillis(1);
+  // More frequent queries take a processor from the promotion itself.
+  private static final Duration INTERVAL = Duration.ofMillis(4);
   // A standby that has just lost its upstream sleeps before it notices the promotion. A reload
   // wakes it.
   private static final Duration NUDGE = Duration.ofMillis(20);

@@ -69,8 +69,8 @@ final class SplitRecord {
    * WAL was not known when it began to follow the primary.
    */
   void keepOn(ObservedServer.Standby standby) throws SQLException, IOException {
-    int newest = instance.directory().history().newestNumber();
-    if (standby.upstream().isEmpty() || newest == standby.end().timeline().number()) {
+    if (standby.upstream().isEmpty()
+        || instance.directory().history().newestNumber() == standby.end().timeline().number()) {
       return;
     }
     Lsn awaited = instance.state().received().orElse(Lsn.ZERO);

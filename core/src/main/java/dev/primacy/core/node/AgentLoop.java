@@ -48,6 +48,9 @@ public final class AgentLoop {
   /** An effect that is under way, and the facts on which it is based. */
   private record Acting(LocalEffect effect, LocalFacts before) {}
 
+  private static final NodeControllerResult AS_ORDERED =
+      new NodeControllerResult.Rest(NodeControllerResult.Why.AS_ORDERED);
+
   private final NodeController controller;
   private final AgentSafetyRuleSwitches rules;
   private final Pace pace;
@@ -145,6 +148,9 @@ public final class AgentLoop {
     }
     step = controller.next(facts, now);
     publish(controller.report(retries.tell(step, facts), now), actions);
+    if (step.equals(AS_ORDERED) && !isChangeAwaited(facts.server())) {
+      briskUntil = Optional.empty();
+    }
     switch (step) {
       case NodeControllerResult.Remember(AgentMemory memory) ->
           save(new Saving(memory, facts), now, actions);
@@ -152,6 +158,19 @@ public final class AgentLoop {
           perform(new Acting(effect, facts), now, actions);
       case NodeControllerResult.Do _, NodeControllerResult.Rest _ -> rest(now);
     }
+  }
+
+  /**
+   * Whether the managers may wait for a change of a server that is as ordered. If not, frequent
+   * looks would only slow a promotion down. That a standby has connected, they learn from the
+   * primary.
+   */
+  private boolean isChangeAwaited(ObservedServer server) {
+    if (server instanceof ObservedServer.Standby standby) {
+      return !standby.isDetached()
+          && succeeded.filter(LocalEffect.Attach.class::isInstance).isEmpty();
+    }
+    return !(server instanceof ObservedServer.Down);
   }
 
   /** Publishes a report if something changed, or if the next heartbeat is due. */
