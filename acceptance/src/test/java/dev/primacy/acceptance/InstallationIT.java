@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -54,6 +55,7 @@ class InstallationIT extends OnFreshHosts {
       upgrade();
       assertThat(shell(postmaster)).as("PostgreSQL was not restarted").isEqualTo(before);
       assertThat(awaitSteady()).as("an upgrade moves no primary").isEqualTo(next);
+      switchOverBehindPgBouncer(next);
       assertNothingLost(writer);
     }
   }
@@ -129,6 +131,39 @@ class InstallationIT extends OnFreshHosts {
                   .formatted(name)));
       awaitSteady();
     }
+  }
+
+  /** Runs the steps of docs/applications.md on pg1, so the adapter has TLS and its systemd unit. */
+  private static void switchOverBehindPgBouncer(String primary)
+      throws IOException, InterruptedException {
+    List<String> steps =
+        Pattern.compile("(?s)```(?:sh|ini)\n(.*?)```")
+            .matcher(Files.readString(Path.of("../docs/applications.md")))
+            .results()
+            .map(step -> step.group(1).stripIndent())
+            .toList();
+    Files.writeString(directory.resolve("databases.sh"), steps.get(0));
+    Files.writeString(directory.resolve("pgbouncer.ini"), steps.get(1));
+    Files.writeString(directory.resolve("adapter.sh"), steps.get(3));
+    String _ = shell(steps.get(2).replace("HOST", "pg1"));
+    String said =
+        shell(
+            """
+            ssh %s sudo -iu postgres createdb -O app shop
+            ssh pg1 sh -e <databases.sh
+            ssh pg1 'cat >>/etc/pgbouncer/pgbouncer.ini' <pgbouncer.ini
+            echo '"app" "secret"' | ssh pg1 'cat >/etc/pgbouncer/userlist.txt && systemctl reload pgbouncer'
+            ssh pg1 sh -e <adapter.sh
+            ssh pg1 'timeout 120 sh -c "until journalctl -u primacy-pooler@orders | grep clients.continue; do sleep 1; done"'
+            { echo 'create table before ();'; primacy switchover --yes >&2; echo 'create table after ();'; } |
+              ssh pg1 psql -v ON_ERROR_STOP=1 postgresql://app:secret@localhost:6432/shop
+            ssh pg1 journalctl -u primacy-pooler@orders
+            """
+                .formatted(primary));
+    System.out.println(said);
+    String next = awaitSteady();
+    assertThat(next).isNotEqualTo(primary);
+    assertThat(said).contains("PgBouncer leads to " + next);
   }
 
   private static void usePackage(Path file) throws IOException {

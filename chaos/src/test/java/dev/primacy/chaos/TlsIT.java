@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.client.PrimacyDataSource;
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.UserPrincipal;
+import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -29,6 +31,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a cluster in which every connection needs a certificate. */
 class TlsIT {
@@ -72,6 +75,26 @@ class TlsIT {
             assertThat(String.join("\n", Run.of(cluster, "history").out()))
                 .containsPattern("operator local at 127.0.0.1 +CreateCluster.* answered")
                 .containsPattern("RemoveNode node=n. +error: .* it is the primary"));
+  }
+
+  @Test
+  void theDataSourceFindsThePrimaryWithTheCertificateOfAClient(@TempDir Path own) throws Exception {
+    LocalCluster cluster = CLUSTER.cluster();
+    Path files = cluster.plan().tls();
+    Path issued =
+        PrivateCa.open(files)
+            .issue(new CertificateHolder(CertificateRole.CLIENT, "shop"), List.of(), 1);
+    Files.move(issued, own.resolve(issued.getFileName()));
+    Files.copy(files.resolve("roots.pem"), own.resolve("roots.pem"));
+    var _ = CLUSTER.awaitSteady();
+
+    try (PrimacyDataSource source = ClientsBench.dataSource(cluster)) {
+      source.setCertificates(own.toString());
+      try (Connection client = source.getConnection()) {
+        assertThat(client.getMetaData().getURL())
+            .contains(cluster.plan().node(cluster.primary()).postgres().toString());
+      }
+    }
   }
 
   /** Their limits are per address, so the cluster does not notice these strangers. */

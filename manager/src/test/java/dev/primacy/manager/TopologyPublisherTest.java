@@ -3,17 +3,24 @@ package dev.primacy.manager;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.primacy.api.v1.TopologyServiceGrpc;
+import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.given.ClusterBuilder;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -86,6 +93,23 @@ final class TopologyPublisherTest {
     assertThat(pusher.getQueue()).hasSizeLessThanOrEqualTo(heartbeat + 1);
     busy.countDown();
     assertThat(holding.get()).isTrue();
+  }
+
+  @Test
+  void oneSubscriberTooManyIsSentToAnotherManager() {
+    ManagedChannel channel =
+        NettyChannelBuilder.forAddress("127.0.0.1", server.port()).usePlaintext().build();
+    try {
+      var stub = TopologyServiceGrpc.newBlockingStub(channel);
+      Stream.generate(() -> stub.watch(WatchTopologyRequest.getDefaultInstance()))
+          .limit(TopologyPublisher.MOST_SUBSCRIBERS)
+          .forEach(Iterator::next);
+
+      assertThatThrownBy(() -> stub.watch(WatchTopologyRequest.getDefaultInstance()).next())
+          .hasMessageContainingAll("RESOURCE_EXHAUSTED", "use another manager");
+    } finally {
+      channel.shutdownNow();
+    }
   }
 
   @Test
