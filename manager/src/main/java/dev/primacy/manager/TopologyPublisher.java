@@ -126,6 +126,7 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
   }
 
   private void push() {
+    newPrimary.set(false);
     pushDue.set(false); // cleared first, so that any later update queues another push
     send(subscribers, false);
   }

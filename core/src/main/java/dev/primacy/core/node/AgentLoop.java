@@ -72,6 +72,8 @@ public final class AgentLoop {
   private MonoTime lookAt = new MonoTime(0);
   private Optional<MonoTime> briskUntil = Optional.empty();
 
+  // Whether the last thing that the loop did was to attach the standby.
+  private boolean justAttached;
   private OrderStamp newest = OrderStamp.NONE;
   private Optional<AgentReport> published = Optional.empty();
   private Optional<Lease> kept;
@@ -162,13 +164,11 @@ public final class AgentLoop {
 
   /**
    * Whether the managers may wait for a change of a server that is as ordered. If not, frequent
-   * looks would only slow a promotion down. That a standby has connected, they learn from the
-   * primary.
+   * looks would only slow a promotion down.
    */
   private boolean isChangeAwaited(ObservedServer server) {
     if (server instanceof ObservedServer.Standby standby) {
-      return !standby.isDetached()
-          && succeeded.filter(LocalEffect.Attach.class::isInstance).isEmpty();
+      return !standby.isDetached() && !(justAttached && standby.receiving());
     }
     return !(server instanceof ObservedServer.Down);
   }
@@ -188,6 +188,7 @@ public final class AgentLoop {
 
   private void save(Saving next, MonoTime now, List<AgentAction> actions) {
     beBrisk(now);
+    justAttached = false;
     actions.add(new Save(next.memory()));
     if (rules.promiseDurable()) {
       saving = Optional.of(next);
@@ -208,6 +209,7 @@ public final class AgentLoop {
 
   private void perform(Acting next, MonoTime now, List<AgentAction> actions) {
     beBrisk(now);
+    justAttached = next.effect() instanceof LocalEffect.Attach;
     acting = Optional.of(next);
     lookAt = now.plus(pace.heartbeat());
     actions.add(new Perform(next.effect()));
