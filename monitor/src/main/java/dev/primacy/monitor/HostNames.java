@@ -58,7 +58,7 @@ public final class HostNames {
   }
 
   /** Returns the IP address that the name had last. Waits only if it has had none yet. */
-  public Optional<Address> last(Address address) {
+  Optional<Address> last(Address address) {
     return known(address).or(() -> current(address));
   }
 

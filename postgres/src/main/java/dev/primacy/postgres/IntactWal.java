@@ -61,6 +61,9 @@ public final class IntactWal {
   private static Optional<Position> position(DataDirectory directory, Lsn end, ControlData control)
       throws IOException {
     OptionalInt timeline = directory.segments().timelineOf(end, control.segmentBytes());
+    if (timeline.isPresent()) {
+      new TwinTimelines(directory.history()).expose(timeline.getAsInt());
+    }
     return timeline.isEmpty()
         ? Optional.empty()
         : Optional.of(new Position(directory.history().timeline(timeline.getAsInt()), end));

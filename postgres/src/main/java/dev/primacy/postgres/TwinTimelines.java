@@ -58,6 +58,18 @@ public final class TwinTimelines {
     }
   }
 
+  /**
+   * Deletes the files of timelines that were begun by hand, and that a detached standby has heard
+   * of but not reached. It then fetches those of its next upstream.
+   */
+  public void dropUnreached(int reached) throws IOException {
+    for (int number = history.newestNumber(); number > reached; number--) {
+      if (history.isTrue(number) && !history.timeline(number).isOrdered()) {
+        DurableFiles.delete(history.file(number));
+      }
+    }
+  }
+
   /** Returns the ancestors whose own history file belongs to a twin, oldest first. */
   private List<Timeline> amongAncestors(int timeline) throws IOException {
     if (timeline == checked) {

@@ -1,6 +1,7 @@
 package dev.primacy.replication;
 
 import dev.primacy.core.cluster.Address;
+import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.monitor.IncarnationObservations;
@@ -13,6 +14,7 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.Postmaster;
 import dev.primacy.postgres.ServerState;
+import dev.primacy.postgres.TwinTimelines;
 import dev.primacy.postgres.WalEndAtFollow;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -66,6 +68,7 @@ final class Attaching {
     if (held.isPresent()) {
       new WalEndAtFollow(instance.directory()).note(held.get());
     }
+    dropUnreachedTwins(notes.settledEnd(state), state);
     SortedMap<String, String> settings =
         settings(ipAddress.addTo(conninfo(order, upstream.get()), upstream.get()));
     if (!state.settings().primaryConninfo().equals(settings.get(OwnedSettings.PRIMARY_CONNINFO))) {
@@ -74,11 +77,23 @@ final class Attaching {
     return new OwnedSettings(instance).put(settings, deadline);
   }
 
+  private void dropUnreachedTwins(Optional<Lsn> settled, ServerState state) throws IOException {
+    Optional<Position> end =
+        settled.isEmpty()
+            ? Optional.empty()
+            : WalEnd.at(instance.directory(), settled.get(), state);
+    if (end.isPresent()) {
+      new TwinTimelines(instance.directory().history())
+          .dropUnreached(end.get().timeline().number());
+    }
+  }
+
   /** Attaches a standby that accepts no sessions before it has heard from its primary. */
   private EffectOutcome withoutSession(
       Attach order, Address upstream, Postmaster postmaster, Position end) throws IOException {
     instance.directory().writeToken(order.token());
     new WalEndAtFollow(instance.directory()).note(end);
+    new TwinTimelines(instance.directory().history()).dropUnreached(end.timeline().number());
     new OwnedSettings(instance).write(settings(conninfo(order, upstream)));
     return EffectOutcome.doneIf(postmaster.signal(Libc.SIGHUP), "the server has ended");
   }

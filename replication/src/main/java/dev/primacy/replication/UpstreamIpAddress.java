@@ -34,7 +34,7 @@ final class UpstreamIpAddress {
 
   /** Adds the address. If the name has none in time, the receiver has to look it up after all. */
   ConnInfo addTo(ConnInfo conninfo, Address upstream) {
-    return with(conninfo, upstream, names.last(upstream));
+    return with(conninfo, upstream, names.current(upstream).or(() -> names.known(upstream)));
   }
 
   private static ConnInfo with(ConnInfo conninfo, Address upstream, Optional<Address> ip) {

@@ -51,6 +51,28 @@ class TwinTimelinesIT {
   }
 
   @Test
+  void aStandbyThatOnlyHeardOfATwinIsNotDiverged() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestServer ordered = promote(cluster.detached("a"), 2);
+      TestServer byHand = promoteByHand(cluster.detached("b"));
+      TestServer standby = cluster.detached("c");
+      Files.copy(
+          byHand.config.directory().history().file(2),
+          standby.config.directory().history().file(2));
+      TestCluster.await()
+          .until(() ->
+              standby.log().contains("new target timeline is 2") && standby.standby().settled());
+      ordered.stopCleanly();
+      startOnTimeline3(ordered);
+
+      TestCluster.attach(standby, ordered, 22);
+
+      TestCluster.await().until(() -> standby.standby().end().timeline().number() == 3);
+      assertThat(standby.standby().lineage()).isEqualTo(ordered.primary().lineage());
+    }
+  }
+
+  @Test
   void aTwinIsNotRewound() throws Exception {
     try (TestCluster cluster = new TestCluster()) {
       TestServer ordered = promote(cluster.detached("a"), 2);
