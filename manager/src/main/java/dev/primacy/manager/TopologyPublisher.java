@@ -139,7 +139,7 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
     // Most subscribers are in the same state, so they share one update.
     Map<TopologySubscriber, Update> updates = new HashMap<>();
     // Comparing two states takes longer than sending, but most also share the same object.
-    Map<TopologySubscriber, Update> same = new IdentityHashMap<>();
+    IdentityHashMap<TopologySubscriber, Update> same = new IdentityHashMap<>();
     long version = changes.get();
     int count = 0;
     for (Subscriber subscriber : receivers) {
