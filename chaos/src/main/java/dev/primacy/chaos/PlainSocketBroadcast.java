@@ -2,6 +2,7 @@ package dev.primacy.chaos;
 
 import dev.primacy.core.cluster.Address;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
@@ -24,7 +25,8 @@ final class PlainSocketBroadcast {
   static List<Long> measure(int subscribers, Duration limit) throws IOException {
     List<SocketChannel> accepted = new ArrayList<>();
     try (ServerSocketChannel server =
-            ServerSocketChannel.open().bind(new InetSocketAddress("127.0.0.1", 0));
+            ServerSocketChannel.open()
+                .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         BareSubscribers all = new BareSubscribers()) {
       for (int i = 0; i < subscribers; i++) {
         all.add(new Address("127.0.0.1", server.socket().getLocalPort()), true);
