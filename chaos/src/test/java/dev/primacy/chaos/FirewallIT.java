@@ -47,11 +47,10 @@ class FirewallIT {
 
   /** The firewall shuts the port after the checks, so the node does become primary at first. */
   @Test
-  void aNewPrimaryThatNoStandbyReachesIsReplaced() {
+  void aNewPrimaryThatNoStandbyReachesIsReplaced() throws SQLException {
     NodeId next = CLUSTER.ground().standby(_ -> true);
     long epoch = CLUSTER.epoch();
-    CLUSTER.cluster().switchover(next);
-    try (HostNetworkNamespaces.Cut _ = CLUSTER.ground().shutPort(next)) {
+    try (HostNetworkNamespaces.Cut _ = shutPortDuringSwitchover(next)) {
       var _ =
           CLUSTER
               .cluster()
@@ -65,6 +64,20 @@ class FirewallIT {
       assertThat(CLUSTER.operation().getCause().getVerdict())
           .isEqualTo(Verdict.VERDICT_NOT_FOLLOWED);
       assertThat(writer.awaitGap(0, RealCluster.SOON)).isPresent();
+    }
+  }
+
+  private HostNetworkNamespaces.Cut shutPortDuringSwitchover(NodeId next) throws SQLException {
+    try (FrozenSession _ = new FrozenSession(writer)) {
+      CLUSTER.cluster().switchover(next);
+      var _ =
+          CLUSTER
+              .cluster()
+              .await(
+                  "the stop of the primary",
+                  RealCluster.SOON,
+                  status -> status.getClusters(0).getPhase() == Phase.PHASE_STOPPING_PRIMARY);
+      return CLUSTER.ground().shutPort(next);
     }
   }
 }

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
-import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
@@ -127,12 +126,14 @@ class LostManagersIT {
     managers.stream().skip(1).forEach(this::bringBack);
     cluster.killManager(first);
     cluster.startManager(first);
-    StatusResponse old =
+    var _ =
         cluster.await(
-            "the old group",
+            "the old group to hear all agents",
             RealCluster.SOON,
-            s -> s.getLostCount() == 1 && LocalCluster.leader(s).isPresent());
-    assertThat(old.getLost(0).getNodesCount()).isEqualTo(3);
+            s ->
+                s.getLostCount() == 1
+                    && s.getLost(0).getNodesCount() == 3
+                    && LocalCluster.leader(s).isPresent());
     requireNothingHappened();
     assertThat(run("managers", "recover", "--yes")).contains("failovers are possible again");
     requireNothingHappened();

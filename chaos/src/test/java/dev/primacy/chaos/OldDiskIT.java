@@ -2,6 +2,7 @@ package dev.primacy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.v1.Verdict;
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
@@ -49,14 +50,14 @@ class OldDiskIT {
       putBack(copy, host.stateDir());
       managers.forEach(cluster::startManager);
       cluster.startAgent(host.id());
+      // The verdict lasts. The node's state "restored" ends as soon as its agent has enrolled anew.
       var _ =
           cluster.await(
-              "to recognize the old copy",
+              "the verdict on the old copy",
               RealCluster.SOON,
               status ->
                   status.getClustersCount() > 0
-                      && status.getClusters(0).getNodesList().stream()
-                          .anyMatch(node -> node.getState().equals("restored")));
+                      && status.getClusters(0).getVerdict() == Verdict.VERDICT_REBORN);
       nodes().stream().filter(node -> !node.equals(host.id())).forEach(cluster::startAgent);
       CLUSTER.requireAllRows(writer);
     }
@@ -76,6 +77,11 @@ class OldDiskIT {
   private void awaitPrimary(NodeId wanted) throws SQLException {
     if (!CLUSTER.awaitSteady().getPrimary().equals(wanted.name())) {
       cluster.switchover(wanted);
+      var _ =
+          cluster.await(
+              "the switchover",
+              RealCluster.SOON,
+              s -> s.getClusters(0).getPrimary().equals(wanted.name()));
       var _ = CLUSTER.awaitSteady();
     }
   }

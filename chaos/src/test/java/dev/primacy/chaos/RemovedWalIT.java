@@ -2,7 +2,6 @@ package dev.primacy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.RebuildReason;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
@@ -12,7 +11,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -33,7 +34,7 @@ class RemovedWalIT {
     cluster.killHost(standbys().getFirst());
     removeWal();
     cluster.startAgent(standbys().getFirst());
-    awaitRebuild(standbys().getFirst());
+    awaitRebuild(List.of(standbys().getFirst()));
     CLUSTER.requireAllRows(writer);
   }
 
@@ -46,7 +47,7 @@ class RemovedWalIT {
     standbys.forEach(cluster::killHost);
     removeWal();
     standbys.forEach(cluster::startAgent);
-    standbys.forEach(RemovedWalIT::awaitRebuild);
+    awaitRebuild(standbys);
     CLUSTER.requireAllRows(writer);
   }
 
@@ -94,17 +95,20 @@ class RemovedWalIT {
         .toList();
   }
 
-  private static void awaitRebuild(NodeId standby) {
+  /** Watches all standbys at once, because the status shows a clone only while it lasts. */
+  private static void awaitRebuild(List<NodeId> standbys) {
+    Set<NodeId> cloned = new HashSet<>();
     var _ =
         CLUSTER
             .cluster()
             .await(
-                standby + " to be cloned because WAL was removed",
+                standbys + " to be cloned because WAL was removed",
                 RealCluster.SOON,
-                s ->
-                    s.getClusters(0).getNodesList().stream()
-                        .filter(node -> node.getName().equals(standby.name()))
-                        .map(NodeStatus::getRebuild)
-                        .anyMatch(RebuildReason.REBUILD_REASON_WAL_REMOVED::equals));
+                s -> {
+                  s.getClusters(0).getNodesList().stream()
+                      .filter(node -> node.getRebuild() == RebuildReason.REBUILD_REASON_WAL_REMOVED)
+                      .forEach(node -> cloned.add(new NodeId(node.getName())));
+                  return cloned.containsAll(standbys);
+                });
   }
 }

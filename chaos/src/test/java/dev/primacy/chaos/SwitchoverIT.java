@@ -12,10 +12,7 @@ import dev.primacy.core.cluster.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalCluster;
-import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -98,9 +95,7 @@ class SwitchoverIT {
   @Test
   void anOldPrimaryThatDoesNotStopInTimeIsNotLeftWithoutSuccessor() throws SQLException {
     Run run;
-    try (Connection connection = writer.connect();
-        FrozenProcesses _ =
-            FrozenProcesses.of(ProcessHandle.of(backend(connection)).stream().toList());
+    try (FrozenSession _ = new FrozenSession(writer);
         Run.Started command = order()) {
       run = command.end(SOON);
     }
@@ -111,15 +106,18 @@ class SwitchoverIT {
   }
 
   @Test
-  void aTargetThatDiesAfterTheStopIsNotWaitedFor() {
+  void aTargetThatDiesAfterTheStopIsNotWaitedFor() throws SQLException {
+    ProcessHandle postmaster = cluster.server(old).postmaster().orElseThrow();
     Run run;
-    try (FrozenProcesses checkpointer = freezeCheckpointer();
+    try (FrozenSession session = new FrozenSession(writer);
         Run.Started command = order()) {
-      try (checkpointer) {
-        awaitPhase(Phase.PHASE_PREPARING_SWITCHOVER);
+      try (session) {
+        awaitPhase(Phase.PHASE_STOPPING_PRIMARY);
         var _ = cluster.freezeAgent(next); // for ever: what it would have said comes too late
       }
-      await().atMost(SOON).until(() -> cluster.server(old).postmaster().isEmpty());
+      await()
+          .atMost(SOON)
+          .until(() -> cluster.server(old).postmaster().filter(postmaster::equals).isEmpty());
       cluster.killHost(next);
       run = command.end(SOON);
     }
@@ -174,13 +172,5 @@ class SwitchoverIT {
     OperationRecord operation = CLUSTER.operation();
     assertThat(operation.getOutcome()).isEqualTo(Outcome.OUTCOME_ABORTED);
     assertThat(operation.hasProblem()).isTrue();
-  }
-
-  private static long backend(Connection connection) throws SQLException {
-    try (Statement statement = connection.createStatement();
-        ResultSet row = statement.executeQuery("select pg_backend_pid()")) {
-      row.next();
-      return row.getLong(1);
-    }
   }
 }
