@@ -48,6 +48,9 @@ public final class AgentLoop {
   /** An effect that is under way, and the facts on which it is based. */
   private record Acting(LocalEffect effect, LocalFacts before) {}
 
+  private static final NodeControllerResult AS_ORDERED =
+      new NodeControllerResult.Rest(NodeControllerResult.Why.AS_ORDERED);
+
   private final NodeController controller;
   private final AgentSafetyRuleSwitches rules;
   private final Pace pace;
@@ -69,6 +72,8 @@ public final class AgentLoop {
   private MonoTime lookAt = new MonoTime(0);
   private Optional<MonoTime> briskUntil = Optional.empty();
 
+  // Whether the last thing that the loop did was to attach the standby.
+  private boolean justAttached;
   private OrderStamp newest = OrderStamp.NONE;
   private Optional<AgentReport> published = Optional.empty();
   private Optional<Lease> kept;
@@ -145,6 +150,9 @@ public final class AgentLoop {
     }
     step = controller.next(facts, now);
     publish(controller.report(retries.tell(step, facts), now), actions);
+    if (step.equals(AS_ORDERED) && !isChangeAwaited(facts.server())) {
+      briskUntil = Optional.empty();
+    }
     switch (step) {
       case NodeControllerResult.Remember(AgentMemory memory) ->
           save(new Saving(memory, facts), now, actions);
@@ -152,6 +160,17 @@ public final class AgentLoop {
           perform(new Acting(effect, facts), now, actions);
       case NodeControllerResult.Do _, NodeControllerResult.Rest _ -> rest(now);
     }
+  }
+
+  /**
+   * Whether the managers may wait for a change of a server that is as ordered. If not, frequent
+   * looks would only slow a promotion down.
+   */
+  private boolean isChangeAwaited(ObservedServer server) {
+    if (server instanceof ObservedServer.Standby standby) {
+      return !standby.isDetached() && !(justAttached && standby.receiving());
+    }
+    return !(server instanceof ObservedServer.Down);
   }
 
   /** Publishes a report if something changed, or if the next heartbeat is due. */
@@ -169,6 +188,7 @@ public final class AgentLoop {
 
   private void save(Saving next, MonoTime now, List<AgentAction> actions) {
     beBrisk(now);
+    justAttached = false;
     actions.add(new Save(next.memory()));
     if (rules.promiseDurable()) {
       saving = Optional.of(next);
@@ -189,6 +209,7 @@ public final class AgentLoop {
 
   private void perform(Acting next, MonoTime now, List<AgentAction> actions) {
     beBrisk(now);
+    justAttached = next.effect() instanceof LocalEffect.Attach;
     acting = Optional.of(next);
     lookAt = now.plus(pace.heartbeat());
     actions.add(new Perform(next.effect()));
