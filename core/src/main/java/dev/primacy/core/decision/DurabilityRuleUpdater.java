@@ -109,8 +109,8 @@ final class DurabilityRuleUpdater {
     if (next.size() >= required) {
       return DurabilityRule.any(required, oneEach(withoutClosed(next, required)));
     }
-    // Fewer than W standbys are better than none, also on the way back from asynchronous commits.
-    if (current.isAsync() || mayDegrade()) {
+    // Fewer than W standbys are better than none, also on the way back from a reduced W.
+    if (next.size() >= current.required() || mayDegrade()) {
       return next.isEmpty()
           ? DurabilityRule.NONE_REQUIRED
           : DurabilityRule.any(next.size(), oneEach(next));
@@ -118,8 +118,7 @@ final class DurabilityRuleUpdater {
     // There are too few standbys for W, and commits may not continue without them. So the standbys
     // stay in the rule, because they may come back. Four kinds leave even if none remains: a
     // standby whose acknowledgements are false, one whose grant is void, which the log would
-    // refuse, one whose data must be replaced first, and one that prevents this. A reduced W stays
-    // until there are enough standbys.
+    // refuse, one whose data must be replaced first, and one that prevents this.
     boolean preventsCopy = isCopyPrevented();
     current.syncStandbys().stream()
         .filter(a -> isCurrent(a) && !isFalse(a))

@@ -237,6 +237,15 @@ final class DurabilityRuleUpdaterTest {
             twoOfTwo(afterTen).pendingRule(1, "b").activate().loaded(100),
             "TOO_FEW_SYNC_STANDBYS"),
         arguments(
+            "degraded, a lost standby leaves the rule although commits do not wait for it",
+            twoOfTwo(afterTen)
+                .pendingRule(1, "b c")
+                .activate()
+                .loaded(100)
+                .primary(p -> p.noWalsender("c_3"))
+                .missing("c", 1000),
+            "rule 1 of (b_2)"),
+        arguments(
             "degraded, it rises with the next that comes",
             twoOfTwo(afterTen)
                 .pendingRule(1, "b")
