@@ -89,7 +89,8 @@ final class AgentLoopThreadTest {
             () -> end.complete(new AssertionError("its state file was replaced")),
             turns::incrementAndGet);
     control = Thread.ofPlatform().uncaughtExceptionHandler((_, e) -> end.complete(e)).start(loop);
-    order(new OrderStamp(new Epoch(2), 1, 30), LEAD);
+    order(new OrderStamp(new Epoch(2), 1, 30), new Goal.Detached());
+    order(new OrderStamp(new Epoch(2), 1, 40), LEAD);
   }
 
   @AfterEach

@@ -22,8 +22,6 @@ import dev.primacy.core.node.ObservedServer.Unresponsive;
 import dev.primacy.core.node.ObservedServer.Unusable;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -46,9 +44,6 @@ public final class NodeController {
           "the data directory is missing or contains other data; if its volume is not"
               + " mounted, mount it; otherwise the node is cloned by itself after 30 s");
 
-  // Only messages that are late or about to come name another incarnation than the present one.
-  private static final int PROOFS_KEPT = 8;
-
   private final NodeId node;
   private final NodeSettings settings;
   private final long agentLife;
@@ -58,9 +53,8 @@ public final class NodeController {
   private AgentMemory memory;
   private Optional<Order> offered = Optional.empty();
   private Optional<Lease> lease;
-  // Since each of these incarnations began, a leader has proven that it still leads. That stays
-  // true: no message that comes late takes it back.
-  private final List<Incarnation> proven = new ArrayList<>();
+  private final LeadershipProofs proofs;
+
   // The start of the server in which this agent attached the standby itself, or found it attached
   // when the agent began.
   private long attachedIncarnation;
@@ -68,6 +62,7 @@ public final class NodeController {
   // The epoch whose promotion this process has saved but not yet begun. A new process does not know
   // it, and therefore does not promote in that epoch.
   private Epoch aboutToPromote = Epoch.NONE;
+
   // Since when the data directory that belongs to the memory has been missing.
   private Optional<MonoTime> missedSince = Optional.empty();
   private final IsolationTimer isolation = new IsolationTimer();
@@ -108,6 +103,7 @@ public final class NodeController {
     this.memory = memory;
     this.lease = lease;
     this.agentLife = agentLife;
+    this.proofs = new LeadershipProofs(agentLife);
     this.dataPatience = dataPatience;
     this.rules = rules;
   }
@@ -140,14 +136,7 @@ public final class NodeController {
           || !order.stamp().isBefore(offered.get().stamp())) {
         offered = Optional.of(order);
       }
-      order.provenFor().filter(life -> !proven.contains(life)).ifPresent(this::noteProof);
-    }
-  }
-
-  private void noteProof(Incarnation incarnation) {
-    proven.addLast(incarnation);
-    if (proven.size() > PROOFS_KEPT) {
-      proven.removeFirst();
+      proofs.note(order);
     }
   }
 
@@ -311,7 +300,10 @@ public final class NodeController {
   /** Takes over a memory that is on disk now. */
   public void remembered(AgentMemory durable) {
     boolean sameBirth = memory.birth() == durable.birth();
-    if (sameBirth && memory.attempted().isBefore(durable.attempted())) {
+    // An earlier process may have carried out an earlier decision. The state file does not show
+    // that if the host was restored from an image since.
+    boolean chosenSince = lead().filter(goal -> proofs.beganBefore(goal.decision())).isPresent();
+    if (sameBirth && chosenSince && memory.attempted().isBefore(durable.attempted())) {
       aboutToPromote = durable.attempted();
     }
     memory = durable;
@@ -352,7 +344,7 @@ public final class NodeController {
   }
 
   private boolean isProven(LocalFacts facts) {
-    return !rules.provenLeader() || proven.contains(incarnation(facts));
+    return !rules.provenLeader() || proofs.covers(incarnation(facts));
   }
 
   private Optional<AgentMemory> acceptOffer(LocalFacts facts) {

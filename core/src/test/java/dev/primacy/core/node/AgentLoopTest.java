@@ -62,7 +62,8 @@ final class AgentLoopTest {
   // --- what takes long ---
 
   private static SteppedLoop promoting() {
-    SteppedLoop loop = started(DETACHED, ALONE).told(2, 31, lead(Reign.Origin.PROMOTED, 2));
+    SteppedLoop loop =
+        started(DETACHED, ALONE).told(2, 30, DETACHED).told(2, 31, lead(Reign.Origin.PROMOTED, 2));
     loop.saved().saved(); // the order, and then the attempt
     assertThat(loop.diary()).endsWith("does Promote");
     return loop;

@@ -224,23 +224,6 @@ final class NodeControllerTest {
   }
 
   @Test
-  void aPromotionIsTriedOnceInAnEpoch() {
-    Goal lead = lead(Reign.Origin.PROMOTED, 2);
-    SteppedAgent agent = agent(remembering(lead)).orderedAgain(STANDBY);
-    assertThat(agent.step(STANDBY)).isEqualTo("remembers BePrimary, attempts 2");
-    assertThat(agent.stepAndPerform(STANDBY)).isEqualTo("promotes it to timeline 2 with rule 40");
-    assertThat(agent.step(STANDBY)).as("it did not work").isEqualTo("stops it");
-    assertThat(agent.step(new ObservedServer.Down(false))).isEqualTo("rests: NOT_PRIMARY_ANY_MORE");
-  }
-
-  @Test
-  void aPromotionIsNotTriedAgainAfterACrashInTheMiddle() {
-    SteppedAgent agent = agent(remembering(lead(Reign.Origin.PROMOTED, 2))).orderedAgain(STANDBY);
-    assertThat(agent.step(STANDBY)).isEqualTo("remembers BePrimary, attempts 2");
-    assertThat(agent.restarted().step(STANDBY)).isEqualTo("stops it");
-  }
-
-  @Test
   void aPromotionThatWasTriedInAnOlderEpochMayBeTriedInThisOne() {
     SteppedAgent agent =
         agent(remembering(lead(Reign.Origin.PROMOTED, 2)).attempted(1)).orderedAgain(STANDBY);

@@ -54,7 +54,7 @@ final class SteppedAgent {
     return server instanceof ObservedServer.Absent ? facts : facts.token(TOKEN);
   }
 
-  /** The goal to be primary in epoch 2, with 1:100 as the recorded position. */
+  /** The goal to be primary in epoch 2 by entry 31, with 1:100 as the recorded position. */
   static Goal.BePrimary lead(Reign.Origin origin, int timeline) {
     return new Goal.BePrimary(
         new Epoch(2),
@@ -63,7 +63,7 @@ final class SteppedAgent {
         Texts.at("1:100"),
         RULE.number(),
         RULE.rule(),
-        29,
+        31,
         false);
   }
 
