@@ -108,7 +108,7 @@ final class DurabilityRuleLoading {
     Set<String> names = names(rule);
     // No view shows which W a walsender uses. Only a walsender that started after the reload
     // certainly uses the new one.
-    boolean replace = known.isEmpty() || differsInNumberAlone(known.get(), rule);
+    boolean replace = known.isEmpty() || differsInNumber(known.get(), rule);
     EffectOutcome senders =
         replace
             ? replace(session, deadline)
@@ -123,7 +123,7 @@ final class DurabilityRuleLoading {
    * Returns whether both rules require standbys but have a different W. After a rule with W = 0 no
    * walsender can still use an old number.
    */
-  private static boolean differsInNumberAlone(DurabilityRule known, DurabilityRule rule) {
+  private static boolean differsInNumber(DurabilityRule known, DurabilityRule rule) {
     return !known.isAsync() && !rule.isAsync() && known.required() != rule.required();
   }
 

@@ -1,6 +1,11 @@
 package dev.primacy.core.cluster;
 
+import java.util.IntSummaryStatistics;
 import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * One node's time as primary, with its epoch and timeline.
@@ -40,6 +45,44 @@ public record Reign(
   /** The newest rule, which the primary must load. */
   public LoggedDurabilityRule newestRule() {
     return rules.getLast();
+  }
+
+  /**
+   * Every rule by which the primary may have acknowledged a commit: the {@link #rules}, and their
+   * mixture if that allows more than they do (protocol: Order of change).
+   */
+  public List<LoggedDurabilityRule> rulesToProve() {
+    return Stream.concat(rules.stream(), mixture().stream()).toList();
+  }
+
+  /**
+   * The lowest W over the names of all rules. During a reload, a walsender takes W from its own
+   * copy of the setting, but counts every walsender that finds itself named in its copy. If W is
+   * always 1, each of those could acknowledge a commit under its own rule anyway.
+   */
+  private Optional<LoggedDurabilityRule> mixture() {
+    List<DurabilityRule> naming =
+        rules.stream()
+            .map(LoggedDurabilityRule::rule)
+            .filter(r -> !r.syncStandbys().isEmpty())
+            .toList();
+    IntSummaryStatistics required =
+        naming.stream().mapToInt(DurabilityRule::required).summaryStatistics();
+    if (required.getMax() <= 1) {
+      return Optional.empty();
+    }
+    // A node that vouches for its oldest grant also vouches for its later ones.
+    SortedMap<NodeId, SyncStandbyGrant> oldest = new TreeMap<>();
+    naming.forEach(r -> r.syncStandbys().forEach(grant -> oldest.putIfAbsent(grant.node(), grant)));
+    DurabilityRule mixed = DurabilityRule.any(required.getMin(), oldest.values());
+    return naming.contains(mixed)
+        ? Optional.empty()
+        : Optional.of(
+            new LoggedDurabilityRule(
+                newestRule().number(),
+                mixed,
+                LoggedDurabilityRule.Stage.PENDING,
+                Optional.empty()));
   }
 
   /** Whether a rule with W = 0 may be in effect. */

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -81,8 +80,7 @@ final class CandidateProofExhaustiveTest {
 
   /** Whether a set of synchronous standbys without any candidate satisfies one of the rules. */
   private boolean couldStillAcknowledge(List<DurabilityRule> rules, int recruits) {
-    return rules.stream()
-        .anyMatch(rule -> acknowledgingSets(rule).anyMatch(set -> (set & recruits) == 0));
+    return acknowledgingSets(rules).anyMatch(set -> (set & recruits) == 0);
   }
 
   /**
@@ -90,16 +88,21 @@ final class CandidateProofExhaustiveTest {
    * a candidate that vouches.
    */
   private boolean isEachAcknowledgedCommitHeld(List<DurabilityRule> rules, int vouching) {
-    return rules.stream()
-        .allMatch(rule -> acknowledgingSets(rule).allMatch(set -> (set & vouching) != 0));
+    return acknowledgingSets(rules).allMatch(set -> (set & vouching) != 0);
   }
 
-  /** Returns every set of nodes whose flushes release a commit under the rule. */
-  private static Stream<Integer> acknowledgingSets(DurabilityRule rule) {
+  /**
+   * Returns every set of nodes whose flushes can release a commit. Each walsender may have loaded
+   * any of the rules. One that is named in its rule releases commits by the W of that rule.
+   */
+  private static IntStream acknowledgingSets(List<DurabilityRule> rules) {
     return IntStream.range(0, SETS)
-        .filter(set -> set(set).stream().allMatch(rule::names))
-        .filter(set -> Integer.bitCount(set) >= rule.required())
-        .boxed();
+        .filter(
+            set -> set(set).stream().allMatch(node -> rules.stream().anyMatch(r -> r.names(node))))
+        .filter(set ->
+            rules.stream()
+                .filter(r -> r.isAsync() || !r.syncStandbys().isEmpty())
+                .anyMatch(r -> Integer.bitCount(set) >= r.required()));
   }
 
   private interface Case {
