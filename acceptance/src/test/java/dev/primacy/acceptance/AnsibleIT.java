@@ -6,6 +6,9 @@ import dev.primacy.core.cluster.Address;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -34,12 +37,16 @@ class AnsibleIT extends OnFreshHosts {
     assertThat(Path.of("../README.md")).content().contains(install);
     Files.writeString(
         Files.createDirectory(directory.resolve("group_vars")).resolve("primacy_nodes.yml"),
-        "primacy_virtual_ip: " + VIRTUAL_IP);
+        "primacy_plain_health: true\nprimacy_virtual_ip: " + VIRTUAL_IP);
     String version = useNewestPostgresql();
     System.out.println(shell(install));
     assertThat(shell(blocks.next())).contains("certificates: the first one expires in 364 days");
     assertThat(shell("ssh pg1 cat /var/lib/postgresql/orders/PG_VERSION")).startsWith(version);
     String primary = awaitSteady();
+    for (String host : DebianHosts.NAMES) {
+      assertThat(withoutCertificate(host, "/primary")).isEqualTo(host.equals(primary) ? 200 : 503);
+      assertThat(withoutCertificate(host, "/metrics")).isNotEqualTo(200);
+    }
     ConnectionString database = createDatabase(primary);
     ConnectionString byVirtualIp =
         new ConnectionString(
@@ -76,6 +83,12 @@ class AnsibleIT extends OnFreshHosts {
       System.out.println("pauses: " + writer.gaps());
       assertNothingLost(writer);
     }
+  }
+
+  /** Returns the status that a load balancer gets from an agent. */
+  private static int withoutCertificate(String host, String path) throws IOException {
+    URI uri = URI.create("http://" + DebianHosts.address(host) + ":8008" + path);
+    return ((HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY)).getResponseCode();
   }
 
   /** Returns the major version that the hosts will use. {@link InstallationIT} uses Debian's. */
