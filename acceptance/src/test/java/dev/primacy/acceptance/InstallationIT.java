@@ -35,6 +35,11 @@ class InstallationIT extends OnFreshHosts {
     DebianHosts all = hosts.orElseThrow();
     String primary = awaitSteady();
     try (AcknowledgedWriter writer = startWriter(createDatabase(primary))) {
+      String first = postmaster(primary);
+      upgrade(); // before the faults, which are meant for this build
+      assertThat(postmaster(primary)).as("an upgrade restarts no PostgreSQL").isEqualTo(first);
+      assertThat(awaitSteady()).as("an upgrade moves no primary").isEqualTo(primary);
+
       primary = failOver(writer, "its host loses power", primary, all::kill, all::start);
       primary = failOver(writer, "its host freezes", primary, all::freeze, all::resume);
       primary = failOver(writer, "its host loses the network", primary, all::unplug, all::plugIn);
@@ -46,18 +51,19 @@ class InstallationIT extends OnFreshHosts {
       assertThat(shell("primacy history")).contains("by the shutdown of " + primary);
       System.out.println("its host is restarted: " + after(writer, gaps));
 
-      String postmaster =
-          "ssh %s head -n 3 /var/lib/postgresql/orders/postmaster.pid".formatted(next);
-      String before = shell(postmaster);
+      String before = postmaster(next);
       disturbAgent(next);
       renewCertificates();
       replaceManager();
-      upgrade();
-      assertThat(shell(postmaster)).as("PostgreSQL was not restarted").isEqualTo(before);
-      assertThat(awaitSteady()).as("an upgrade moves no primary").isEqualTo(next);
+      assertThat(postmaster(next)).as("PostgreSQL was not restarted").isEqualTo(before);
+      assertThat(awaitSteady()).isEqualTo(next);
       switchOverBehindPgBouncer(next);
       assertNothingLost(writer);
     }
+  }
+
+  private static String postmaster(String host) throws IOException, InterruptedException {
+    return shell("ssh %s head -n 3 /var/lib/postgresql/orders/postmaster.pid".formatted(host));
   }
 
   /** Breaks the primary's host, and mends it after the failover. Returns the new primary. */
