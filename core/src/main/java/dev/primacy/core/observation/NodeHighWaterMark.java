@@ -3,6 +3,7 @@ package dev.primacy.core.observation;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.Goal;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.OrderStamp;
 import java.util.Optional;
@@ -50,7 +51,10 @@ public record NodeHighWaterMark(
       return new NodeHighWaterMark(highest, birth, forgotten, rebuilt, end);
     }
     Optional<Position> known = isOf(memory) ? end : Optional.empty();
-    boolean further = known.isEmpty() || holds(report.server(), known.get());
+    // A bootstrap may begin again, and nothing is acknowledged before it has ended.
+    boolean further =
+        !(memory.goal() instanceof Goal.Bootstrap)
+            && (known.isEmpty() || holds(report.server(), known.get()));
     return new NodeHighWaterMark(
         highest,
         memory.birth(),

@@ -11,6 +11,7 @@ import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.ViewBuilder;
+import dev.primacy.core.node.Goal;
 import dev.primacy.core.time.MonoTime;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -86,6 +87,15 @@ final class SightTest {
                     MemoryBuilder.aMemory().forgotten(forgotten)),
                 NOW);
     assertThat(sight.isRestored()).as(why).isEqualTo(restored);
+  }
+
+  @Test
+  void aBootstrapThatBeginsAgainIsNoRestoredHost() {
+    MemoryBuilder memory = MemoryBuilder.aMemory().goal(new Goal.Bootstrap(1));
+    NodeObservations again =
+        heard(aPrimary().at("1:100").build(), memory, 60)
+            .reporting(report(SUSPECT, aPrimary().at("1:60").build(), memory), NOW);
+    assertThat(again.isRestored()).isFalse();
   }
 
   private static MonoTime ago(long millis) {
