@@ -255,7 +255,7 @@ public final class Controller {
       return;
     }
     switch (DecisionMaker.decide(view)) {
-      case Decision.Commit(var command) when fits(command) -> {
+      case Decision.Commit(var command) when fits(command) && !awaitsProof(command) -> {
         proposing = true;
         waiting = Optional.empty();
         if (command instanceof ReplicatedCommand.Choose) {
@@ -271,6 +271,12 @@ public final class Controller {
         }
       }
     }
+  }
+
+  /** An agent promotes only if a proven order from before CHOOSE shows that it ran already. */
+  private boolean awaitsProof(ReplicatedCommand command) {
+    return command instanceof ReplicatedCommand.Choose choose
+        && !proof.coversAgent(choose.choice().candidate(), watch.heard());
   }
 
   // A command that the log would refuse is not proposed: it would be proposed again forever.

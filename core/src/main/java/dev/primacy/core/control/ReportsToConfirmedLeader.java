@@ -102,4 +102,11 @@ final class ReportsToConfirmedLeader {
   Optional<Heard> of(NodeId node) {
     return Optional.ofNullable(proven.get(node));
   }
+
+  /** Whether a confirmation covers the process of the node's agent that was heard last. */
+  boolean coversAgent(NodeId node, SortedMap<NodeId, Heard> heard) {
+    Heard last = heard.get(node);
+    return last != null
+        && of(node).filter(p -> p.life().agent() == last.life().agent()).isPresent();
+  }
 }

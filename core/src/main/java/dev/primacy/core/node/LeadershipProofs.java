@@ -24,9 +24,7 @@ final class LeadershipProofs {
         .provenFor()
         .filter(life -> life.agent() == agentLife)
         .ifPresent(life -> {
-          if (!order.isPledge()) {
-            firstIndex = Math.min(firstIndex, order.stamp().index());
-          }
+          firstIndex = Math.min(firstIndex, order.stamp().index());
           if (!covers(life)) {
             proven.addLast(life);
           }

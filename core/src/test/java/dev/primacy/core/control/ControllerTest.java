@@ -76,7 +76,8 @@ final class ControllerTest {
 
   @Test
   void goesOnWithWhateverWasCommittedMeanwhile() {
-    lead(7);
+    reportAll();
+    proven(lead(7));
     crash();
     reportAll();
     cluster.begin();
@@ -84,10 +85,11 @@ final class ControllerTest {
     assertThat(of(Propose.class, on(new ControllerInput.ProposalEnded())))
         .as("epoch 2 has begun, and nobody is recruited yet")
         .isEmpty();
-    cluster.candidate("b", "1:100").candidate("c", "1:90");
+    cluster.candidate("b", "1:100").candidate("c", "1:100");
     assertThat(of(Propose.class, reportAll()))
         .extracting(Propose::command)
-        .hasOnlyElementsOfType(ReplicatedCommand.Choose.class);
+        .singleElement()
+        .isInstanceOf(ReplicatedCommand.Choose.class);
   }
 
   @Test
@@ -96,9 +98,11 @@ final class ControllerTest {
     controller = new Controller(cluster.state(), 3, new TreeMap<>());
     report("b");
     report("c");
-    assertThat(of(Propose.class, lead(8)))
+    assertThat(of(Propose.class, lead(8))).as("b's agent may have just begun").isEmpty();
+    assertThat(of(Propose.class, on(new ControllerInput.Proven(1))))
         .extracting(Propose::command)
-        .hasOnlyElementsOfType(ReplicatedCommand.Choose.class);
+        .singleElement()
+        .isInstanceOf(ReplicatedCommand.Choose.class);
   }
 
   /** An operator has since recovered the cluster on other managers, which decide now. */
