@@ -90,9 +90,9 @@ public final class OwnedSettings {
     if (changed || !isLoaded(session, wanted)) {
       running.get().signal(Libc.SIGHUP);
     }
-    return EffectOutcome.doneIf(
-        deadline.await(INTERVAL, () -> isLoaded(session, wanted)),
-        "the server did not load its settings: " + complaints(session));
+    return deadline.await(INTERVAL, () -> isLoaded(session, wanted))
+        ? EffectOutcome.DONE
+        : EffectOutcome.failed("the server did not load its settings: " + complaints(session));
   }
 
   /** Writes the whole file at once. Used while the server is down or does not answer. */

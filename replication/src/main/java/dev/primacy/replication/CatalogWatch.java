@@ -68,11 +68,17 @@ final class CatalogWatch implements AutoCloseable {
   Optional<String> keepOn(long ofLife) {
     if (ofLife != life) {
       life = ofLife;
+
       closeSession();
       trouble = Optional.empty();
     }
     checks.start(PAUSE, () -> check(ofLife));
     return trouble;
+  }
+
+  /** Leaves the processor to the first commits of a new primary. */
+  void postpone() {
+    checks.postpone(PAUSE);
   }
 
   private void check(long ofLife) {

@@ -324,15 +324,12 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     if (notes.proven().filter(p -> p.number() == order.number()).isPresent()) {
       return EffectOutcome.DONE;
     }
+    catalog.postpone();
     ServerLogExcerpt log = ServerLogExcerpt.begin(config);
     try {
       return promoteNow(order, deadline);
     } catch (SQLException e) {
-      Optional<String> reason = log.failedRecovery();
-      if (reason.isEmpty()) {
-        throw e;
-      }
-      return EffectOutcome.failed("PostgreSQL ended: " + reason.get());
+      return EffectOutcome.failed("PostgreSQL ended: " + log.failedRecovery().orElseThrow(() -> e));
     }
   }
 

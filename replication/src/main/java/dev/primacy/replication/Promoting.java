@@ -12,6 +12,7 @@ import dev.primacy.postgres.Libc;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.Postmaster;
+import dev.primacy.postgres.ReplayBlockReason;
 import dev.primacy.postgres.ServerState;
 import dev.primacy.postgres.ServerStateLock;
 import dev.primacy.postgres.SuperuserSession;
@@ -124,7 +125,7 @@ final class Promoting {
     ServerStateLock turn = instance.turn();
     Optional<Postmaster> postmaster = instance.postmaster();
     Deadline end = deadline;
-    Lsn replayed = replayed(session);
+    Lsn replayed = Lsn.ZERO;
     while (!turn.await(end.orIn(NUDGE), INTERVAL, () -> !isInRecovery(session))) {
       if (deadline.isGivenUp()) {
         // Otherwise the server would complete the promotion, although its order is no longer valid.
@@ -133,11 +134,11 @@ final class Promoting {
         instance.directory().putStandbySignal();
         return EffectOutcome.failed("a newer order cancelled the promotion");
       }
-      Lsn further = replayed(session);
-      if (further.isAfter(replayed)) {
-        replayed = further;
+      ServerState state = instance.state();
+      if (state.replayed().isAfter(replayed)) {
+        replayed = state.replayed();
         end = turn.deadline(instance.config().times().promote());
-      } else {
+      } else if (state.heldUp().filter(ReplayBlockReason.IN_CONFLICT::equals).isPresent()) {
         endReadersInTheWay(session);
       }
       if (end.hasPassed()) {
@@ -145,7 +146,10 @@ final class Promoting {
             "the promotion did not end, and replay made no progress; see "
                 + instance.config().serverLog());
       }
-      postmaster.ifPresent(p -> p.signal(Libc.SIGHUP));
+      // A reload makes every process of the server read its files, so it is not sent in vain.
+      if (state.parkedAt().isPresent() || state.heldUp().isPresent()) {
+        postmaster.ifPresent(p -> p.signal(Libc.SIGHUP));
+      }
     }
     return EffectOutcome.DONE;
   }
@@ -162,12 +166,6 @@ final class Promoting {
 
   private static boolean isInRecovery(SuperuserSession session) throws SQLException {
     return session.one("select pg_is_in_recovery()", row -> row.getBoolean(1));
-  }
-
-  private static Lsn replayed(SuperuserSession session) throws SQLException {
-    return session.one(
-        "select pg_last_wal_replay_lsn()",
-        row -> Optional.ofNullable(row.getString(1)).map(Lsn::parse).orElse(Lsn.ZERO));
   }
 
   /**

@@ -25,6 +25,9 @@ final class UpstreamLogin {
   private static final Duration FILE_PAUSE = Duration.ofSeconds(1);
   private static final Duration PAUSE = Duration.ofSeconds(30);
   private static final Duration PAUSE_AFTER_REFUSAL = Duration.ofSeconds(5);
+
+  // Writes wait for the login of the WAL receiver. A second one would compete with it.
+  private static final Duration AFTER_ATTACH = Duration.ofSeconds(1);
   private static final String REFUSED_LOGIN = "28"; // the class of SQLSTATE
   private static final String WRONG_PASSWORD = "28P01";
 
@@ -46,7 +49,7 @@ final class UpstreamLogin {
   Optional<String> keepOn(Optional<Upstream> upstream) throws IOException {
     if (!upstream.equals(tested)) {
       tested = upstream;
-      tests.postpone(Duration.ZERO);
+      tests.postpone(AFTER_ATTACH);
       refusal = Optional.empty();
     }
     if (fileDue == null || fileDue.hasPassed()) {

@@ -61,6 +61,9 @@ final class WalRetention {
             .mapToLong(seen -> primary.flushed().bytesSince(seen.flushed()))
             .max()
             .orElse(0);
+    if (behind < MUCH && gigabytes == 0) {
+      return;
+    }
     long present = primary.flushed().bytesSince(primary.oldestWal());
     // PostgreSQL removes WAL only at the end of the next checkpoint, and writes on until then.
     long room = CopySpace.room(instance.directory().wal()) - SPARE;
