@@ -64,7 +64,7 @@ final class UnavoidableOutageCheck {
 
   private boolean isBeyondProof(Reign reign) {
     return !vouches(reign.primary(), reign.grant())
-        && reign.rulesToProve().stream().anyMatch(this::isBeyondProof);
+        && reign.rulesToProve(world.raft().state().reigns()).stream().anyMatch(this::isBeyondProof);
   }
 
   private boolean isBeyondProof(LoggedDurabilityRule logged) {

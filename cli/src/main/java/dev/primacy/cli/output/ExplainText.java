@@ -185,12 +185,16 @@ public final class ExplainText {
         };
   }
 
+  static String rule(long number) {
+    return number == 0 ? "during the change of rules" : "rule " + number;
+  }
+
   private static String count(Count count) {
     return count.getNeeded() == 0
-        ? "rule %d: none needed".formatted(count.getRule())
-        : "rule %d: %d needed, %d found (%s)"
+        ? rule(count.getRule()) + ": none needed"
+        : "%s: %d needed, %d found (%s)"
             .formatted(
-                count.getRule(),
+                rule(count.getRule()),
                 count.getNeeded(),
                 count.getCountedCount(),
                 String.join(" ", count.getCountedList()));

@@ -57,10 +57,10 @@ public final class ForcedFailoverText {
               .formatted(gap.getEpoch(), gap.getNumber(), plan.getLossBoundBytes())
           + unseen;
     }
-    return "epoch %1$d, rule %2$d, %3$s: the proof needs %5$d of these standbys, available: %4$s"
+    return "epoch %1$d, %2$s, %3$s: the proof needs %5$d of these standbys, available: %4$s"
             .formatted(
                 gap.getEpoch(),
-                gap.getNumber(),
+                ExplainText.rule(gap.getNumber()),
                 gap.getRule(),
                 gap.getVouchingCount() == 0 ? "none" : String.join(" ", gap.getVouchingList()),
                 gap.getNeeded())

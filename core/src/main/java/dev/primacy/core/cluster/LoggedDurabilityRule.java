@@ -13,6 +13,9 @@ import java.util.Optional;
 public record LoggedDurabilityRule(
     long number, DurabilityRule rule, Stage stage, Optional<Floor> floor) {
 
+  /** The number of a mixture of rules, which is in no log ({@link Reign#rulesToProve}). */
+  public static final long MIXTURE = 0;
+
   /** Whether the primary is known to have loaded the rule. */
   public enum Stage {
     PENDING,

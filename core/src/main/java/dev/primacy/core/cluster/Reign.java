@@ -50,9 +50,12 @@ public record Reign(
   /**
    * Every rule by which the primary may have acknowledged a commit: the {@link #rules}, and their
    * mixture if that allows more than they do (protocol: Order of change).
+   *
+   * @param reigns all since the last confirmed one. A reinstated primary changes from the rules of
+   *     its earlier reign
    */
-  public List<LoggedDurabilityRule> rulesToProve() {
-    return Stream.concat(rules.stream(), mixture().stream()).toList();
+  public List<LoggedDurabilityRule> rulesToProve(List<Reign> reigns) {
+    return Stream.concat(rules.stream(), mixture(reigns).stream()).toList();
   }
 
   /**
@@ -60,9 +63,11 @@ public record Reign(
    * copy of the setting, but counts every walsender that finds itself named in its copy. If W is
    * always 1, each of those could acknowledge a commit under its own rule anyway.
    */
-  private Optional<LoggedDurabilityRule> mixture() {
+  private Optional<LoggedDurabilityRule> mixture(List<Reign> reigns) {
     List<DurabilityRule> naming =
-        rules.stream()
+        reigns.stream()
+            .filter(r -> r.timeline.equals(timeline) && !epoch.isBefore(r.epoch))
+            .flatMap(r -> r.rules.stream())
             .map(LoggedDurabilityRule::rule)
             .filter(r -> !r.syncStandbys().isEmpty())
             .toList();
@@ -79,7 +84,7 @@ public record Reign(
         ? Optional.empty()
         : Optional.of(
             new LoggedDurabilityRule(
-                newestRule().number(),
+                LoggedDurabilityRule.MIXTURE,
                 mixed,
                 LoggedDurabilityRule.Stage.PENDING,
                 Optional.empty()));

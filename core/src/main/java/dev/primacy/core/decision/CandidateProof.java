@@ -333,7 +333,7 @@ final class CandidateProof {
   }
 
   private List<LoggedDurabilityRule> inEffect(Reign reign) {
-    return reign.rulesToProve().stream()
+    return reign.rulesToProve(reigns).stream()
         .filter(r -> rules.pendingRulesCount() || r.stage() == LoggedDurabilityRule.Stage.ACTIVE)
         .toList();
   }
