@@ -3,6 +3,7 @@ package dev.primacy.agent;
 import com.sun.net.httpserver.HttpServer;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.KeptRecord;
 import dev.primacy.api.v1.ManagerMessage;
@@ -351,6 +352,7 @@ public final class Agent implements AutoCloseable {
 
   private void publish(AgentReport report) {
     last = Optional.of(new AgentGauges.Told(report, System.nanoTime()));
-    answer(link -> link.report(report));
+    AgentMessage message = AgentMessage.newBuilder().setReport(ReportWriter.write(report)).build();
+    answer(link -> link.report(message));
   }
 }

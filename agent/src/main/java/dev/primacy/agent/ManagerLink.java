@@ -15,10 +15,8 @@ import dev.primacy.api.v1.ReportsReceived;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.Order;
 import dev.primacy.wire.OrderMapper;
-import dev.primacy.wire.ReportWriter;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
@@ -62,7 +60,7 @@ final class ManagerLink implements AutoCloseable {
 
   // Guarded by this.
   private @Nullable Stream stream;
-  private @Nullable AgentReport latest;
+  private @Nullable AgentMessage latest;
   private boolean closed;
   // The last warning that was logged; empty if the link works.
   private String said = "";
@@ -95,6 +93,8 @@ final class ManagerLink implements AutoCloseable {
     this.channel =
         NettyChannelBuilder.forAddress(manager.host(), manager.port(), credentials)
             .keepAliveTime(KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS)
+            // Without a fixed window, gRPC measures the bandwidth with a ping after each message.
+            .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
             .directExecutor()
             .build();
   }
@@ -126,7 +126,7 @@ final class ManagerLink implements AutoCloseable {
   /**
    * Sends a report. If the manager cannot take it now, it is kept until a newer one replaces it.
    */
-  synchronized void report(AgentReport report) {
+  synchronized void report(AgentMessage report) {
     latest = report;
     if (stream != null) {
       stream.unsent = true;
@@ -265,7 +265,7 @@ final class ManagerLink implements AutoCloseable {
       }
       if (latest != null && unsent) {
         unsent = false;
-        requests.onNext(AgentMessage.newBuilder().setReport(ReportWriter.write(latest)).build());
+        requests.onNext(latest);
       }
     }
 

@@ -34,6 +34,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
   private volatile long heardAt = System.nanoTime();
   // When the agent's reports were last confirmed. Only the stream's own thread uses this.
   private long answeredAt = System.nanoTime() - ANSWER_NANOS;
+  private long received;
   private volatile String address = "";
   private volatile Optional<CertificateStatus> certificate = Optional.empty();
   private volatile Optional<AgentReport> latest = Optional.empty();
@@ -45,7 +46,8 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     answers.setOnCancelHandler(this::gone);
     // Otherwise each message waits for a turn of the port's thread. If that thread is busy, the
     // reports become older and older.
-    answers.request(READ_AHEAD);
+    answers.disableAutoRequest();
+    answers.request(2 * READ_AHEAD);
   }
 
   boolean isLive() {
@@ -77,6 +79,9 @@ final class AgentStream implements StreamObserver<AgentMessage> {
   @Override
   public void onNext(AgentMessage message) {
     heardAt = System.nanoTime();
+    if (++received % READ_AHEAD == 0) {
+      answers.request(READ_AHEAD);
+    }
     switch (message.getKindCase()) {
       case HELLO -> {
         var hello = message.getHello();

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Replaces the control characters in every text that a caller sends. The text may reach a log or an
@@ -33,24 +34,44 @@ final class ControlCharacterFilter implements ServerInterceptor {
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    boolean isStream = !call.getMethodDescriptor().getType().clientSendsOneMessage();
     return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+      private @Nullable Message last;
+
       @Override
       @SuppressWarnings("unchecked") // a message of the same type
       public void onMessage(Q message) {
-        super.onMessage(message instanceof Message text ? (Q) clean(text) : message);
+        if (message instanceof Message sent) {
+          Message cleaned = clean(sent, last == null ? sent.getDefaultInstanceForType() : last);
+          last = isStream ? cleaned : null;
+          super.onMessage((Q) cleaned);
+        } else {
+          super.onMessage(message);
+        }
       }
     };
   }
 
   /** Returns the same object if it contains no control character, as almost always. */
   static Message clean(Message message) {
+    return clean(message, message.getDefaultInstanceForType());
+  }
+
+  /** Skips the parts that equal those of {@code known}, which is clean. A report changes little. */
+  static Message clean(Message message, Message known) {
+    if (message.equals(known)) {
+      return message;
+    }
     Message.Builder cleaned = null;
     for (FieldDescriptor field :
         TEXT_FIELDS.computeIfAbsent(
             message.getDescriptorForType(), ControlCharacterFilter::textFields)) {
       if (!field.hasPresence() || message.hasField(field)) {
         Object sent = message.getField(field);
-        Object value = clean(sent);
+        Object value =
+            sent instanceof Message part
+                ? clean(part, (Message) known.getField(field))
+                : clean(sent);
         if (!value.equals(sent)) {
           cleaned = cleaned == null ? message.toBuilder() : cleaned;
           cleaned.setField(field, value);

@@ -140,7 +140,7 @@ final class ControlLoop implements Runnable, LogListener<AllClusters> {
   public void run() {
     try {
       while (running) {
-        take(inbox.poll(TICK_MILLIS / 2, TimeUnit.MILLISECONDS));
+        take(inbox.poll(nanosUntilTick(), TimeUnit.NANOSECONDS));
         onTurn.run();
       }
     } catch (InterruptedException e) {
@@ -201,11 +201,20 @@ final class ControlLoop implements Runnable, LogListener<AllClusters> {
   }
 
   private void tickIfDue(SortedSet<ClusterId> touched) {
-    if (System.nanoTime() - lastTick >= TICK_MILLIS * 1_000_000) {
+    // Every input tells a controller the time.
+    if (nanosUntilTick() <= 0 || touched.containsAll(controllers.keySet())) {
       lastTick = System.nanoTime();
       count(touched);
-      controllers.keySet().forEach(cluster -> on(cluster, new ControllerInput.Tick(), touched));
+      for (ClusterId cluster : controllers.keySet()) {
+        if (!touched.contains(cluster)) {
+          on(cluster, new ControllerInput.Tick(), touched);
+        }
+      }
     }
+  }
+
+  private long nanosUntilTick() {
+    return lastTick + TICK_MILLIS * 1_000_000 - System.nanoTime();
   }
 
   private void count(SortedSet<ClusterId> touched) {

@@ -42,4 +42,10 @@ class ControlCharacterFilterTest {
         .setReport(AgentReport.newBuilder().setNode("n1").setFacts(facts))
         .build();
   }
+
+  @Test
+  void cleansWhatHasChangedSinceTheLastMessage() {
+    assertThat(ControlCharacterFilter.clean(report("a\u0007b"), report("ab")))
+        .isEqualTo(report("a\uFFFDb"));
+  }
 }

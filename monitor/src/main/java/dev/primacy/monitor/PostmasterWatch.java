@@ -13,7 +13,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class PostmasterWatch implements AutoCloseable {
 
-  private static final int POLL_MILLIS = 500;
+  private static final int POLL_MILLIS = 5000;
   private static final Duration FALLBACK = Duration.ofMillis(25);
 
   private final Postmaster postmaster;

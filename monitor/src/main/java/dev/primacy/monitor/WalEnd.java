@@ -35,7 +35,10 @@ public final class WalEnd {
     if (file.isEmpty()) {
       return Optional.empty();
     }
-    Lsn whole = whole(directory, file.getAsInt(), upTo, segmentBytes);
+    Lsn whole =
+        upTo.isAfter(state.replayed())
+            ? whole(directory, file.getAsInt(), upTo, segmentBytes)
+            : upTo;
     Lsn end = state.replayed().isAfter(whole) ? state.replayed() : whole;
     OptionalInt timeline =
         end.equals(upTo) ? file : directory.segments().timelineOf(end, segmentBytes);

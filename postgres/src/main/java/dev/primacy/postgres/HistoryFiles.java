@@ -83,7 +83,8 @@ public record HistoryFiles(Path wal) {
   }
 
   String text(int timeline) throws IOException {
-    return DurableFiles.read(file(timeline)).orElse("");
+    // The first timeline seldom has a file, and an exception at each look would be slow.
+    return timeline == FIRST && !exists(FIRST) ? "" : DurableFiles.read(file(timeline)).orElse("");
   }
 
   private List<Fork> forks(int timeline, String text) throws IOException {

@@ -25,6 +25,8 @@ public final class LocalInstance implements AutoCloseable {
   private final ServerStateLock turn = new ServerStateLock();
   private Duration patience;
   private boolean aside;
+  private boolean looking;
+  private volatile Optional<Postmaster> lastFound = Optional.empty();
   private @Nullable SharedMemory lastMemory;
 
   public LocalInstance(LocalServerSettings config) {
@@ -89,11 +91,25 @@ public final class LocalInstance implements AutoCloseable {
   }
 
   /**
-   * Selects the session for the next look. A look during an effect needs its own session, because a
-   * timeout of the look would close the session of the effect.
+   * Begins a look at the server.
+   *
+   * @param duringEffect whether an effect waits meanwhile, so that the look needs its own session
    */
-  public void lookAside(boolean middle) {
-    aside = middle;
+  public void beginLook(boolean duringEffect) {
+    looking = true;
+    aside = duringEffect;
+    lastFound = Optional.empty();
+  }
+
+  public void endLook() {
+    looking = false;
+    aside = false;
+  }
+
+  /** Like {@link #postmaster}, but during a look it returns the one that the look has found. */
+  public Optional<Postmaster> recentPostmaster() throws IOException {
+    Optional<Postmaster> found = lastFound;
+    return looking && found.isPresent() ? found : postmaster();
   }
 
   public void endAside() {
@@ -106,7 +122,9 @@ public final class LocalInstance implements AutoCloseable {
     // A clean end removes postmaster.pid, but a stop must still find the processes that remain. So
     // the shared memory is remembered here.
     found.flatMap(Postmaster::memory).ifPresent(memory -> lastMemory = memory);
-    return found.filter(Postmaster::lives);
+    Optional<Postmaster> living = found.filter(Postmaster::lives);
+    lastFound = living;
+    return living;
   }
 
   /** Returns whether neither the postmaster nor any other process of the last start is left. */
@@ -163,7 +181,7 @@ public final class LocalInstance implements AutoCloseable {
   }
 
   private Postmaster accepting() throws SQLException, IOException {
-    Optional<Postmaster> running = postmaster();
+    Optional<Postmaster> running = recentPostmaster();
     if (running.isEmpty()) {
       throw new SQLException("PostgreSQL does not run", "08001");
     }
@@ -186,6 +204,7 @@ public final class LocalInstance implements AutoCloseable {
       }
     }
     // Somebody has ended the session, for example by dropping its database. The server may be well.
+    lastFound = Optional.empty();
     return ServerState.read(session());
   }
 

@@ -129,13 +129,13 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     ServerStateLock turn = instance.turn();
     turn.lock();
     try {
-      instance.lookAside(turn.isEffectWaiting());
+      instance.beginLook(turn.isEffectWaiting());
       LocalFacts facts = look.now(copying, trouble);
       return turn.isEffectWaiting() || facts.token().isEmpty()
           ? hostSettings.withKnown(facts)
           : kept(facts);
     } finally {
-      instance.lookAside(false);
+      instance.endLook();
       turn.unlock();
     }
   }
@@ -354,7 +354,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   /** Returns the WAL end of a standby that lets nobody in; empty if the server is another one. */
   private Optional<Position> closedEnd() throws IOException {
-    return instance.postmaster().flatMap(notes::closedEnd);
+    return instance.recentPostmaster().flatMap(notes::closedEnd);
   }
 
   private EffectOutcome load(LoadRule order, Deadline deadline) throws IOException, SQLException {
