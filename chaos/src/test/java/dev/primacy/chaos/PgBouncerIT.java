@@ -18,6 +18,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -92,8 +93,17 @@ class PgBouncerIT {
     List<OtherProgram> loads = List.of(pgbench("shop"), pgbench("my-blog"));
     int switchovers = Integer.getInteger("switchovers", 4);
     for (int i = 0; i < switchovers; i++) {
-      assertThat(switchOver().getOutcome()).as(this::said).isEqualTo(Outcome.OUTCOME_CONFIRMED);
+      long before = PAUSE.matcher(said()).results().count();
+      cluster.switchover(CLUSTER.ground().standby(_ -> true));
+      // Asking the managers again and again would lengthen the pause on a small machine.
+      await()
+          .atMost(RealCluster.SOON)
+          .pollInterval(Duration.ofSeconds(1))
+          .until(() -> PAUSE.matcher(said()).results().count() > before);
       var _ = CLUSTER.awaitSteady();
+      assertThat(CLUSTER.operation().getOutcome())
+          .as(this::said)
+          .isEqualTo(Outcome.OUTCOME_CONFIRMED);
     }
     for (OtherProgram load : loads) {
       // pgbench takes this signal for the end of its time.
