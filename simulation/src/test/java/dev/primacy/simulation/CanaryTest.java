@@ -35,13 +35,13 @@ final class CanaryTest {
   private static final Map<String, Long> FIRST_SEEDS =
       Map.of(
           "manager.downIsStated",
-          1481L,
+          2660L,
           "manager.leaseProven",
-          950L,
+          1815L,
           "node.attachCheck",
-          535L,
+          792L,
           "node.promoteOncePerEpoch",
-          2212L,
+          3013L,
           "shell.missingMayKnowMore",
           717L,
           "shell.recoverAfterPledge",
@@ -80,8 +80,17 @@ final class CanaryTest {
       String rule, ProtocolSafetyRuleSwitches rules, long seed) {
     SimulationResult without = Simulation.tryOut(CanaryWorlds.of(rule, seed).rules(rules).build());
     boolean found =
-        isFound(rule, without) && !isFound(rule, Simulation.tryOut(allRules(rule, seed)));
+        isFound(rule, without)
+            && !isByChance(rule, without)
+            && !isFound(rule, Simulation.tryOut(allRules(rule, seed)));
     return found ? without : new SimulationResult.Passed(RunStatistics.Numbers.NONE);
+  }
+
+  /** Only the detector's rules protect against a needless failover. */
+  private static boolean isByChance(String rule, SimulationResult result) {
+    return !rule.startsWith("detector.")
+        && result instanceof SimulationResult.Failed failed
+        && failed.invariant().equals(ServingPrimariesStay.class.getSimpleName());
   }
 
   private static boolean isFound(String rule, SimulationResult result) {

@@ -25,6 +25,7 @@ import static dev.primacy.simulation.SimulatedFault.REPLACE_HOST;
 import static dev.primacy.simulation.SimulatedFault.RESTORE_AFTER_OUTAGE;
 import static dev.primacy.simulation.SimulatedFault.RESTORE_DATA;
 import static dev.primacy.simulation.SimulatedFault.RESTORE_HOST;
+import static dev.primacy.simulation.SimulatedFault.SHUT_PORT;
 import static dev.primacy.simulation.SimulatedFault.STRAY_ORDER;
 import static dev.primacy.simulation.SimulatedFault.STREAM_AS_STANDBY;
 import static dev.primacy.simulation.SimulatedFault.WIPE_DATA;
@@ -187,7 +188,8 @@ final class CanaryWorlds {
     worlds.put(
         "manager.leaseProven",
         s ->
-            tight(s, CHANGE_LEADER, CUT_ONE_WAY, CUT_ONE_WAY, FALSE_SUSPICION)
+            tight(s, CHANGE_LEADER, CUT_ONE_WAY, SHUT_PORT, CUT_ONE_WAY, FALSE_SUSPICION)
+                .nodes(2)
                 .required(0)
                 .lossBound(1_000_000)
                 .leaseMillis(200)
