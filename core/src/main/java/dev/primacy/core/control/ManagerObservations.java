@@ -223,8 +223,24 @@ final class ManagerObservations {
         .judge(
             last.primary(),
             last.grant(),
-            PrimaryAppointment.of(state.operation(), last),
+            mayReportLate(state, last)
+                ? PrimaryAppointment.HELD_UNHEARD
+                : PrimaryAppointment.of(state.operation(), last),
             suspectedSince);
+  }
+
+  /**
+   * Whether the confirmed primary's last report may be older than its promotion. Reports wait in a
+   * connection that is cut, while other managers go on.
+   */
+  private boolean mayReportLate(ClusterState state, Reign reign) {
+    NodeObservations sight = sights.getOrDefault(reign.primary(), NodeObservations.NOTHING);
+    return state.operation() instanceof Steady
+        && sight.furthest().filter(end -> end.timeline().equals(reign.timeline())).isEmpty()
+        && sight
+            .report()
+            .filter(h -> !h.report().obeys(state.epoch(), state.revision()))
+            .isPresent();
   }
 
   private static boolean isReplacedByOrder(Operation operation) {

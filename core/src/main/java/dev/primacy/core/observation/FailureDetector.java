@@ -93,6 +93,12 @@ public final class FailureDetector {
     if (office.isAwaitedBy(report.server())) {
       return VerdictWithEvidence.of(Verdict.BECOMING_PRIMARY);
     }
+    if (office == PrimaryAppointment.HELD_UNHEARD
+        && !(report.server() instanceof ObservedServer.Primary)) {
+      return suspectedSince
+          .map(since -> judgeSilence(sight, since, List.of(), witnesses(node, since)))
+          .orElse(VerdictWithEvidence.of(Verdict.SUSPECTED));
+    }
     return switch (report.server()) {
       case ObservedServer.Primary p when p.commitWaitMillis() >= times.stuck().toMillis() ->
           VerdictWithEvidence.of(Verdict.STORAGE_HUNG, byAgent(node, sight, Seen.COMMIT_STUCK));

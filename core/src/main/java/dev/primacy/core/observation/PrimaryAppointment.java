@@ -18,6 +18,11 @@ import dev.primacy.core.node.ObservedServer;
 public enum PrimaryAppointment {
   /** The node has already been primary. If its server no longer is, it has failed. */
   HELD,
+  /**
+   * The node has already been primary, but this manager has not heard that from its agent. So its
+   * last report may be from before the promotion.
+   */
+  HELD_UNHEARD,
   /** The node was chosen among the standbys, and remains a standby until it is promoted. */
   CHOSEN,
   /** The node is to become the first primary, and has no server until one is created. */
@@ -34,7 +39,7 @@ public enum PrimaryAppointment {
   /** Whether this state of the server is normal for a node that has not become primary yet. */
   boolean isAwaitedBy(ObservedServer server) {
     return switch (this) {
-      case HELD -> false;
+      case HELD, HELD_UNHEARD -> false;
       case CHOSEN -> server instanceof ObservedServer.Standby;
       case BOOTSTRAPPED ->
           switch (server) {

@@ -47,6 +47,7 @@ final class ControllerTest {
 
   @Test
   void aLeaderProposesForTheRevisionThatItSaw() {
+    reportAll();
     lead(7);
     crash();
     assertThat(of(Propose.class, reportAll()))
@@ -59,6 +60,7 @@ final class ControllerTest {
 
   @Test
   void proposesNothingMoreWhileAProposalIsInFlight() {
+    reportAll();
     lead(7);
     crash();
     assertThat(of(Propose.class, reportAll())).hasSize(1);
@@ -68,6 +70,7 @@ final class ControllerTest {
 
   @Test
   void proposesAgainWhenTheProposalCameToNothing() {
+    reportAll();
     lead(7);
     crash();
     reportAll();
