@@ -333,7 +333,9 @@ final class CandidateProof {
   }
 
   private List<LoggedDurabilityRule> inEffect(Reign reign) {
-    return reign.rulesToProve(reigns).stream()
+    // The marker is written after the reign's rule has replaced those of earlier reigns.
+    boolean marked = recruits.stream().anyMatch(r -> r.marker().equals(reign.epoch()));
+    return reign.rulesToProve(marked ? List.of(reign) : reigns).stream()
         .filter(r -> rules.pendingRulesCount() || r.stage() == LoggedDurabilityRule.Stage.ACTIVE)
         .toList();
   }
