@@ -68,7 +68,6 @@ final class CatalogWatch implements AutoCloseable {
   Optional<String> keepOn(long ofLife) {
     if (ofLife != life) {
       life = ofLife;
-
       closeSession();
       trouble = Optional.empty();
     }

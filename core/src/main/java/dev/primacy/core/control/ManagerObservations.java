@@ -235,7 +235,7 @@ final class ManagerObservations {
    */
   private boolean mayReportLate(ClusterState state, Reign reign) {
     NodeObservations sight = sights.getOrDefault(reign.primary(), NodeObservations.NOTHING);
-    return state.operation() instanceof Steady
+    return (state.operation() instanceof Steady || state.operation() instanceof PreparingSwitchover)
         && sight.furthest().filter(end -> end.timeline().equals(reign.timeline())).isEmpty()
         && sight
             .report()

@@ -93,14 +93,13 @@ public final class FailureDetector {
     if (office.isAwaitedBy(report.server())) {
       return VerdictWithEvidence.of(Verdict.BECOMING_PRIMARY);
     }
-    if (office == PrimaryAppointment.HELD_UNHEARD
-        && !(report.server() instanceof ObservedServer.Primary)) {
+    if (office == PrimaryAppointment.HELD_UNHEARD && isFailure(report.server())) {
       return suspectedSince
           .map(since -> judgeSilence(sight, since, List.of(), witnesses(node, since)))
           .orElse(VerdictWithEvidence.of(Verdict.SUSPECTED));
     }
     return switch (report.server()) {
-      case ObservedServer.Primary p when p.commitWaitMillis() >= times.stuck().toMillis() ->
+      case ObservedServer.Primary p when isStuck(p) ->
           VerdictWithEvidence.of(Verdict.STORAGE_HUNG, byAgent(node, sight, Seen.COMMIT_STUCK));
       case ObservedServer.Primary _ ->
           VerdictWithEvidence.of(Verdict.HEALTHY, byAgent(node, sight, Seen.RUNNING_REPORTED));
@@ -123,6 +122,17 @@ public final class FailureDetector {
             .orElse(new VerdictWithEvidence(Verdict.CRASHED, own));
       }
     };
+  }
+
+  /** Whether the agent's word alone would begin a failover. */
+  private boolean isFailure(ObservedServer server) {
+    return server instanceof ObservedServer.Primary p
+        ? isStuck(p)
+        : !(server instanceof ObservedServer.Unresponsive);
+  }
+
+  private boolean isStuck(ObservedServer.Primary primary) {
+    return primary.commitWaitMillis() >= times.stuck().toMillis();
   }
 
   private VerdictWithEvidence judgeSilence(

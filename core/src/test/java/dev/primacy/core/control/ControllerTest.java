@@ -47,7 +47,6 @@ final class ControllerTest {
 
   @Test
   void aLeaderProposesForTheRevisionThatItSaw() {
-    reportAll();
     lead(7);
     crash();
     assertThat(of(Propose.class, reportAll()))
@@ -60,7 +59,6 @@ final class ControllerTest {
 
   @Test
   void proposesNothingMoreWhileAProposalIsInFlight() {
-    reportAll();
     lead(7);
     crash();
     assertThat(of(Propose.class, reportAll())).hasSize(1);
@@ -70,7 +68,6 @@ final class ControllerTest {
 
   @Test
   void proposesAgainWhenTheProposalCameToNothing() {
-    reportAll();
     lead(7);
     crash();
     reportAll();
@@ -367,6 +364,7 @@ final class ControllerTest {
   }
 
   private void crash() {
+    report("a");
     cluster.sees("a", new ObservedServer.Down(false));
   }
 
