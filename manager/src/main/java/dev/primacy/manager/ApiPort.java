@@ -4,6 +4,7 @@ import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.OrderRecord;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.tls.ConnectionLimit;
+import dev.primacy.tls.TlsFiles;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerTransportFilter;
@@ -19,6 +20,7 @@ import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.net.InetSocketAddress;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -48,11 +50,14 @@ final class ApiPort {
 
   static NettyServerBuilder server(ManagerSettings settings, Consumer<OrderRecord> history) {
     Address address = settings.self().api();
+    return server(new InetSocketAddress(address.host(), address.port()), settings.tls(), history);
+  }
+
+  static NettyServerBuilder server(
+      InetSocketAddress address, Optional<TlsFiles> tls, Consumer<OrderRecord> history) {
     Limiter limiter = new Limiter();
     NettyServerBuilder builder =
-        NettyServerBuilder.forAddress(
-                new InetSocketAddress(address.host(), address.port()),
-                ConnectionSecurity.ofManager(settings.tls()))
+        NettyServerBuilder.forAddress(address, ConnectionSecurity.ofManager(tls))
             .bossEventLoopGroup(ACCEPTORS)
             .workerEventLoopGroup(CONNECTIONS)
             .channelFactory(() -> listener(limiter))
@@ -69,7 +74,7 @@ final class ApiPort {
             // gRPC runs the last interceptor first.
             .intercept(new OrderLog(history))
             .intercept(new ControlCharacterFilter());
-    return settings.tls().isPresent() ? builder.intercept(new CallerCheck()) : builder;
+    return tls.isPresent() ? builder.intercept(new CallerCheck()) : builder;
   }
 
   /** Waits until the port's threads have written what they were given, or for a second. */

@@ -12,6 +12,7 @@ import dev.primacy.api.v1.RecoveryServiceGrpc;
 import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
+import dev.primacy.tls.WarningLimit;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -28,8 +29,11 @@ import java.util.EnumSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Refuses every call that the caller's role does not allow. The role comes from the caller's
@@ -60,6 +64,9 @@ final class CallerCheck implements ServerInterceptor {
           EnumSet.of(CertificateRole.OPERATOR));
 
   private static final Context.Key<CertificateHolder> CALLER = Context.key("caller");
+  private static final Logger LOG = LoggerFactory.getLogger(CallerCheck.class);
+
+  private final Consumer<String> warnings = new WarningLimit(LOG::warn);
 
   /** Returns the caller of the current call; empty without TLS. */
   static Optional<CertificateHolder> caller() {
@@ -104,7 +111,8 @@ final class CallerCheck implements ServerInterceptor {
     return CertificateHolder.of((X509Certificate) session.getPeerCertificates()[0]);
   }
 
-  private static <Q, A> ServerCall.Listener<Q> refuse(ServerCall<Q, A> call, String why) {
+  private <Q, A> ServerCall.Listener<Q> refuse(ServerCall<Q, A> call, String why) {
+    warnings.accept("refused a call from %s: %s".formatted(OrderLog.host(call), why));
     StatusRuntimeException refusal = Refusal.of(Refusal.Reason.NOT_ALLOWED, why).toException();
     Metadata trailers = refusal.getTrailers();
     call.close(refusal.getStatus(), trailers == null ? new Metadata() : trailers);

@@ -70,6 +70,7 @@ class CallerCheckTest {
             public void switchover(
                 SwitchoverRequest request, StreamObserver<SwitchoverResponse> answer) {
               NAMES.add(request.getRequestedBy());
+              NAMES.add(request.getTo());
               answer.onNext(SwitchoverResponse.getDefaultInstance());
               answer.onCompleted();
             }
@@ -164,11 +165,23 @@ class CallerCheckTest {
   }
 
   @Test
-  void anOrderIsRecordedUnderTheNameInTheCertificate() {
+  void anOrderArrivesWithTheNameInTheCertificateAndWithoutControlCharacters() {
     var _ =
         OperatorServiceGrpc.newBlockingStub(CHANNELS.get(CertificateRole.OPERATOR))
-            .switchover(SwitchoverRequest.newBuilder().setRequestedBy("somebody else").build());
-    assertThat(NAMES).containsExactly("ada at 127.0.0.1");
+            .switchover(
+                SwitchoverRequest.newBuilder()
+                    .setRequestedBy("somebody else")
+                    .setTo("n\u001b1")
+                    .build());
+    assertThat(NAMES).containsExactly("ada at 127.0.0.1", "n\uFFFD1");
+  }
+
+  @Test
+  void aHugeMessageIsRefused() {
+    var operator = OperatorServiceGrpc.newBlockingStub(CHANNELS.get(CertificateRole.OPERATOR));
+    SwitchoverRequest huge = SwitchoverRequest.newBuilder().setTo("n".repeat(300_000)).build();
+    assertThat(catchThrowableOfType(StatusRuntimeException.class, () -> operator.switchover(huge)))
+        .hasMessageContaining("exceeds maximum size");
   }
 
   @Test

@@ -1,6 +1,5 @@
 package dev.primacy.manager;
 
-import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.BindableService;
 import io.grpc.Server;
@@ -20,16 +19,14 @@ final class LoopbackServer implements AutoCloseable {
     this(List.of(service), Optional.empty());
   }
 
-  /** With a certificate, the server checks its callers as a manager does. */
+  /** With a certificate, the server has all checks and limits of a manager's port. */
   LoopbackServer(List<BindableService> services, Optional<TlsFiles> tls) throws IOException {
+    InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     NettyServerBuilder builder =
-        NettyServerBuilder.forAddress(
-            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-            ConnectionSecurity.ofManager(tls));
+        tls.isPresent()
+            ? ApiPort.server(address, tls, _ -> {})
+            : NettyServerBuilder.forAddress(address);
     services.forEach(builder::addService);
-    if (tls.isPresent()) {
-      builder.intercept(new CallerCheck());
-    }
     server = builder.build().start();
   }
 

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
  * Passes on one warning per second at most, and the same one only once a minute. A stranger could
  * otherwise fill the log.
  */
-final class WarningLimit implements Consumer<String> {
+public final class WarningLimit implements Consumer<String> {
 
   private static final long SAME = Duration.ofMinutes(1).toNanos();
   private static final long ANY = Duration.ofSeconds(1).toNanos();
@@ -16,7 +16,7 @@ final class WarningLimit implements Consumer<String> {
   private String last = "";
   private long lastAt;
 
-  WarningLimit(Consumer<String> log) {
+  public WarningLimit(Consumer<String> log) {
     this.log = log;
   }
 
