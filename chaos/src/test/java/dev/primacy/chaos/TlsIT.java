@@ -29,11 +29,15 @@ import java.util.Set;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a cluster in which every connection needs a certificate. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TlsIT {
 
   private static final long MUCH_LOG = 200_000;
@@ -43,9 +47,13 @@ class TlsIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.withTls(3);
 
-  /** All certificates are replaced by those of another CA, and nothing is restarted. */
+  /**
+   * All certificates are replaced by those of another CA, without a restart. Those of managers and
+   * agents have expired, so this test comes last.
+   */
   @Test
-  void itFailsOverBeforeAndAfterItsCaIsReplaced() throws Exception {
+  @Order(Integer.MAX_VALUE)
+  void itFailsOverAlsoWithExpiredCertificatesOfAnotherCa() throws Exception {
     LocalCluster cluster = CLUSTER.cluster();
     AcknowledgedWriter writer = CLUSTER.startWriter();
     failOver(cluster);
@@ -55,7 +63,7 @@ class TlsIT {
         .atMost(RealCluster.SOON)
         .untilAsserted(() ->
             assertThat(String.join("\n", Run.of(cluster, "status").out()))
-                .contains("manager m2 expires in 0 days", "agent demo/n3 expires in 0 days"));
+                .contains("manager m2 expired 2 days ago", "agent demo/n3 expired 2 days ago"));
     ManagerId leader = CLUSTER.ground().leader();
     cluster.killManager(leader); // all connections to it begin anew
     cluster.startManager(leader);
@@ -191,7 +199,8 @@ class TlsIT {
     }
     for (Path certificate : certificates) {
       TlsFiles holder = open(files, certificate);
-      Files.setOwner(next.issue(holder.holder(), List.of("localhost"), 1), owner);
+      int days = holder.holder().role() == CertificateRole.OPERATOR ? 4 : 1;
+      Files.setOwner(next.issue(holder.holder(), List.of("localhost"), "-3d", days), owner);
     }
   }
 

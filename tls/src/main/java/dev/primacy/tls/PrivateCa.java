@@ -96,9 +96,11 @@ public final class PrivateCa {
   }
 
   /**
-   * @param from when the certificate begins, as an offset of {@code keytool}
+   * Issues a certificate that begins at another time.
+   *
+   * @param from an offset of {@code keytool}, such as {@code -3d}
    */
-  Path issue(CertificateHolder holder, List<String> hosts, String from, int days)
+  public Path issue(CertificateHolder holder, List<String> hosts, String from, int days)
       throws IOException {
     StringBuilder names = new StringBuilder("san=uri:" + holder.uri(domain));
     hosts.forEach(host -> names.append(isAddress(host) ? ",ip:" : ",dns:").append(host));

@@ -21,6 +21,7 @@ import java.util.concurrent.FutureTask;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -143,6 +144,31 @@ class TlsFilesTest {
     TlsFiles operator = TlsFiles.open(old, OPERATOR, warnings::add);
     assertThatThrownBy(() -> connect(manager, operator.context(Set.of(CertificateRole.MANAGER))))
         .isInstanceOf(IOException.class);
+  }
+
+  @Test
+  void theGraceOfAnExpiredMemberEnds(@TempDir Path old) throws Exception {
+    copyCa(old);
+    PrivateCa.open(old).issue(AGENT, List.of(), "-32d", 1);
+    SSLContext manager = open(MANAGER).context(Set.of(CertificateRole.AGENT));
+    SSLContext agent = TlsFiles.open(old, AGENT, _ -> {}).context(Set.of(CertificateRole.MANAGER));
+
+    assertThatThrownBy(() -> connect(manager, agent)).isInstanceOf(IOException.class);
+  }
+
+  @Test
+  void theDocumentedCommandsOfOpensslMakeAUsableCertificate(@TempDir Path own) throws Exception {
+    Assumptions.assumeTrue(
+        Files.isExecutable(Path.of("/usr/bin/openssl")), "openssl is missing: apt install openssl");
+    String page = Files.readString(Path.of("../docs/security.md"));
+    int begin = page.indexOf("umask", page.indexOf("With `openssl`"));
+    String commands = page.substring(begin, page.indexOf("```", begin));
+    assertThat(new ProcessBuilder("sh", "-ec", commands).directory(own.toFile()).start().waitFor())
+        .isZero();
+
+    SSLContext manager =
+        TlsFiles.open(own, MANAGER, warnings::add).context(Set.of(CertificateRole.MANAGER));
+    assertThat(connect(manager, manager)).isEqualTo(MANAGER);
   }
 
   @Test
