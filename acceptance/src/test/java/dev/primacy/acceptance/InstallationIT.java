@@ -1,12 +1,14 @@
 package dev.primacy.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.primacy.localcluster.AcknowledgedWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -52,6 +54,7 @@ class InstallationIT extends OnFreshHosts {
       System.out.println("its host is restarted: " + after(writer, gaps));
 
       String before = postmaster(next);
+      disableDebiansCluster(next);
       disturbAgent(next);
       renewCertificates();
       replaceManager();
@@ -89,6 +92,26 @@ class InstallationIT extends OnFreshHosts {
     return writer.gaps().subList(gaps, writer.gaps().size());
   }
 
+  /** Debian's tools know the managed data. The advice of {@code check} keeps them away. */
+  private static void disableDebiansCluster(String host) throws IOException, InterruptedException {
+    String _ =
+        shell(
+            """
+            ssh %s sh -e <<END
+            mkdir -p /etc/postgresql/15/old
+            echo "data_directory = '/var/lib/postgresql/orders'" >/etc/postgresql/15/old/postgresql.conf
+            END
+            """
+                .formatted(host));
+    String advice = "echo disabled >/etc/postgresql/15/old/start.conf";
+    await()
+        .atMost(PATIENCE)
+        .pollInterval(Duration.ofSeconds(2))
+        .until(() -> shell("primacy check >said || cat said").contains(advice));
+    assertThat(shell("ssh %s '%s && ! pg_ctlcluster 15 old restart'".formatted(host, advice)))
+        .contains("disabled");
+  }
+
   /** The agent crashes, and Debian restarts its own clusters, as after an upgrade of PostgreSQL. */
   private static void disturbAgent(String host) throws IOException, InterruptedException {
     String _ =
@@ -104,13 +127,17 @@ class InstallationIT extends OnFreshHosts {
         shell(
             """
             for i in 1 2 3; do
-              primacy cert issue manager m$i --host pg$i
-              primacy cert issue agent orders/pg$i --host pg$i
+              primacy cert issue manager m$i --host pg$i --days 200
+              primacy cert issue agent orders/pg$i --host pg$i --days 100
               scp primacy-tls/manager-m$i.pem primacy-tls/agent-orders.pg$i.pem pg$i:/etc/primacy/tls/
               ssh pg$i 'cd /etc/primacy/tls && chown primacy manager-* && chown postgres agent-*'
             done
             """));
     awaitSteady();
+    await()
+        .atMost(PATIENCE)
+        .pollInterval(Duration.ofSeconds(2))
+        .until(() -> shell("primacy status").contains("expires in 99 days (agent"));
   }
 
   private static void replaceManager() throws IOException, InterruptedException {

@@ -39,15 +39,22 @@ abstract class OnFreshHosts {
 
   @BeforeAll
   static void createHosts() throws IOException, InterruptedException {
-    DebianHosts.obstacle().ifPresent(Assumptions::abort);
+    DebianHosts.obstacle().ifPresent(OnFreshHosts::skip);
     hosts = Optional.of(new DebianHosts(directory));
-    Assumptions.assumeTrue(
-        hosts.orElseThrow().haveSystemd(), "systemd does not run in containers of this engine");
+    if (!hosts.orElseThrow().haveSystemd()) {
+      skip("systemd does not run in containers of this engine");
+    }
     Path target = Files.createDirectories(directory.resolve("packages/target"));
     for (String name : List.of("primacy", "primacy.deb")) {
       Files.createSymbolicLink(
           target.resolve(name), Path.of("../packages/target", name).toRealPath());
     }
+  }
+
+  /** {@code .ci/run} installs an engine, so it must not pass without these tests. */
+  private static void skip(String reason) {
+    assertThat(System.getenv("CI")).withFailMessage(reason).isNull();
+    Assumptions.abort(reason);
   }
 
   @AfterAll
