@@ -69,7 +69,8 @@
   loop: "{{ primacy_own_certificates | selectattr('owner', 'defined') }}"
   loop_control:
     label: "{{ item.file }}"
-  when: primacy_certificates_exist
+  # With --check, a new certificate was reported but not issued.
+  when: primacy_certificates_exist and (not ansible_check_mode or (primacy_certificates ~ '/' ~ item.file) is ansible.builtin.exists)
   diff: false
 
 - name: Copy the password of the replication role
