@@ -151,7 +151,8 @@ class TlsFilesTest {
     copyCa(old);
     PrivateCa.open(old).issue(AGENT, List.of(), "-32d", 1);
     SSLContext manager = open(MANAGER).context(Set.of(CertificateRole.AGENT));
-    SSLContext agent = TlsFiles.open(old, AGENT, _ -> {}).context(Set.of(CertificateRole.MANAGER));
+    SSLContext agent =
+        TlsFiles.open(old, AGENT, ignored -> {}).context(Set.of(CertificateRole.MANAGER));
 
     assertThatThrownBy(() -> connect(manager, agent)).isInstanceOf(IOException.class);
   }
