@@ -1,0 +1,23 @@
+package dev.primacy.core.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class TimelineTest {
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, 1, 1000})
+  void anOrderedTimelineIsKnownAsSuchAlsoAfterRecoveriesOfTheManagers(long recoveries) {
+    long decision = new RecoveryGeneration(recoveries, 7).numberOf(12);
+
+    assertThat(Timeline.of(new Epoch(2), decision).isOrdered()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, 12, -12, Long.MIN_VALUE})
+  void noHashLetsATimelineThatWasBegunByHandPassForAnOrderedOne(long hash) {
+    assertThat(new Timeline(2, Timeline.idByHand(hash)).isOrdered()).isFalse();
+  }
+}
