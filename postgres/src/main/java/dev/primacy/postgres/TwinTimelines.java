@@ -3,6 +3,7 @@ package dev.primacy.postgres;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.Timeline;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -59,15 +60,17 @@ public final class TwinTimelines {
   }
 
   /**
-   * Deletes the files of timelines that were begun by hand, and that a detached standby has heard
-   * of but not reached. It then fetches those of its next upstream.
+   * Returns the history files of timelines that were begun by hand, and that a detached standby has
+   * heard of but not reached. It would not fetch the files of their twins from its next upstream.
    */
-  public void dropUnreached(int reached) throws IOException {
+  public List<Path> unreached(int reached) throws IOException {
+    List<Path> files = new ArrayList<>();
     for (int number = history.newestNumber(); number > reached; number--) {
       if (history.isTrue(number) && !history.timeline(number).isOrdered()) {
-        DurableFiles.delete(history.file(number));
+        files.add(history.file(number));
       }
     }
+    return files;
   }
 
   /** Returns the ancestors whose own history file belongs to a twin, oldest first. */

@@ -4,10 +4,12 @@ import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.node.LocalEffect.Attach;
+import dev.primacy.fencing.Stopping;
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.monitor.WalEnd;
 import dev.primacy.postgres.ConnInfo;
 import dev.primacy.postgres.Deadline;
+import dev.primacy.postgres.DurableFiles;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.Libc;
 import dev.primacy.postgres.LocalInstance;
@@ -17,8 +19,10 @@ import dev.primacy.postgres.ServerState;
 import dev.primacy.postgres.TwinTimelines;
 import dev.primacy.postgres.WalEndAtFollow;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -48,7 +52,10 @@ final class Attaching {
     Optional<Postmaster> running = instance.postmaster();
     Optional<Position> closedEnd = running.flatMap(notes::closedEnd);
     if (running.isPresent() && closedEnd.isPresent()) {
-      return withoutSession(order, upstream.get(), running.get(), closedEnd.get());
+      List<Path> files = unreached(closedEnd);
+      return files.isEmpty()
+          ? withoutSession(order, upstream.get(), running.get(), closedEnd.get())
+          : forget(files, deadline);
     }
     ServerState state = instance.state();
     if (!state.inRecovery()) {
@@ -63,12 +70,19 @@ final class Attaching {
               EffectOutcome.failed(
                   "the last record of its WAL was incomplete; PostgreSQL starts again without it"));
     }
+    Optional<Lsn> settled = notes.settledEnd(state);
+    List<Path> files =
+        settled.isEmpty()
+            ? List.of()
+            : unreached(WalEnd.at(instance.directory(), settled.get(), state));
+    if (!files.isEmpty()) {
+      return forget(files, deadline);
+    }
     instance.directory().writeToken(order.token());
     Optional<Position> held = WalEnd.at(instance.directory(), state.replayed(), state);
     if (held.isPresent()) {
       new WalEndAtFollow(instance.directory()).note(held.get());
     }
-    dropUnreachedTwins(notes.settledEnd(state), state);
     SortedMap<String, String> settings =
         settings(ipAddress.addTo(conninfo(order, upstream.get()), upstream.get()));
     if (!state.settings().primaryConninfo().equals(settings.get(OwnedSettings.PRIMARY_CONNINFO))) {
@@ -77,15 +91,27 @@ final class Attaching {
     return new OwnedSettings(instance).put(settings, deadline);
   }
 
-  private void dropUnreachedTwins(Optional<Lsn> settled, ServerState state) throws IOException {
-    Optional<Position> end =
-        settled.isEmpty()
-            ? Optional.empty()
-            : WalEnd.at(instance.directory(), settled.get(), state);
-    if (end.isPresent()) {
-      new TwinTimelines(instance.directory().history())
-          .dropUnreached(end.get().timeline().number());
+  private List<Path> unreached(Optional<Position> end) throws IOException {
+    return end.isEmpty()
+        ? List.of()
+        : new TwinTimelines(instance.directory().history())
+            .unreached(end.get().timeline().number());
+  }
+
+  /**
+   * Stops the server and deletes history files. A running server would keep aiming at their
+   * timeline: it would ask for the wrong WAL, and its promotion would copy a file that is gone.
+   */
+  private EffectOutcome forget(List<Path> files, Deadline deadline)
+      throws SQLException, IOException {
+    if (new Stopping(instance).run(deadline) instanceof EffectOutcome.Failed failed) {
+      return failed;
     }
+    for (Path file : files) {
+      DurableFiles.delete(file);
+    }
+    return EffectOutcome.failed(
+        "it knew of a timeline that was begun by hand; PostgreSQL starts again without it");
   }
 
   /** Attaches a standby that accepts no sessions before it has heard from its primary. */
@@ -93,7 +119,6 @@ final class Attaching {
       Attach order, Address upstream, Postmaster postmaster, Position end) throws IOException {
     instance.directory().writeToken(order.token());
     new WalEndAtFollow(instance.directory()).note(end);
-    new TwinTimelines(instance.directory().history()).dropUnreached(end.timeline().number());
     new OwnedSettings(instance).write(settings(conninfo(order, upstream)));
     return EffectOutcome.doneIf(postmaster.signal(Libc.SIGHUP), "the server has ended");
   }

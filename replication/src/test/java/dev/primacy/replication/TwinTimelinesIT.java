@@ -54,22 +54,46 @@ class TwinTimelinesIT {
   void aStandbyThatOnlyHeardOfATwinIsNotDiverged() throws Exception {
     try (TestCluster cluster = new TestCluster()) {
       TestServer ordered = promote(cluster.detached("a"), 2);
-      TestServer byHand = promoteByHand(cluster.detached("b"));
-      TestServer standby = cluster.detached("c");
-      Files.copy(
-          byHand.config.directory().history().file(2),
-          standby.config.directory().history().file(2));
-      TestCluster.await()
-          .until(() ->
-              standby.log().contains("new target timeline is 2") && standby.standby().settled());
+      TestServer standby = standbyThatHeardOfATwin(cluster);
       ordered.stopCleanly();
       startOnTimeline3(ordered);
 
+      standby.refuses(new Attach(new ObservedServer.Upstream(ordered.address(), "c_22"), 22));
+      standby.does(new StartDetached());
       TestCluster.attach(standby, ordered, 22);
 
       TestCluster.await().until(() -> standby.standby().end().timeline().number() == 3);
       assertThat(standby.standby().lineage()).isEqualTo(ordered.primary().lineage());
     }
+  }
+
+  @Test
+  void aStandbyThatHeardOfATwinCanBePromotedIfItsNextUpstreamNeverAnswers() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestServer standby = standbyThatHeardOfATwin(cluster);
+      Attach toLostHost = new Attach(new ObservedServer.Upstream("127.0.0.1:1", "c_22"), 22);
+      if (!standby.local.perform(toLostHost)) {
+        standby.does(new StartDetached());
+        standby.does(toLostHost);
+      }
+      standby.does(new Detach());
+
+      promote(standby, 3);
+
+      assertThat(standby.primary().lineage().current()).isEqualTo(new Timeline(3, 4703));
+    }
+  }
+
+  private static TestServer standbyThatHeardOfATwin(TestCluster cluster)
+      throws IOException, SQLException {
+    TestServer byHand = promoteByHand(cluster.detached("b"));
+    TestServer standby = cluster.detached("c");
+    Files.copy(
+        byHand.config.directory().history().file(2), standby.config.directory().history().file(2));
+    TestCluster.await()
+        .until(() ->
+            standby.log().contains("new target timeline is 2") && standby.standby().settled());
+    return standby;
   }
 
   @Test
