@@ -68,4 +68,5 @@
     src: primacy.yaml.j2
     dest: /etc/primacy/primacy.yaml
     mode: "0644"
+    validate: /usr/bin/primacy check-config --config %s
   register: primacy_configuration

@@ -39,6 +39,10 @@ class AnsibleIT extends OnFreshHosts {
         Files.createDirectory(directory.resolve("group_vars")).resolve("primacy_nodes.yml"),
         "primacy_plain_health: true\nprimacy_virtual_ip: " + VIRTUAL_IP);
     String version = useNewestPostgresql();
+    assertThat(shell(install.strip() + " --check --diff"))
+        .as("a dry run on fresh hosts")
+        .contains("+  cluster: orders");
+    String _ = shell("test ! -e primacy-tls && ssh pg1 test ! -e /etc/primacy");
     System.out.println(shell(install));
     assertThat(shell(blocks.next())).contains("certificates: the first one expires in 364 days");
     assertThat(shell("ssh pg1 cat /var/lib/postgresql/orders/PG_VERSION")).startsWith(version);
@@ -55,9 +59,12 @@ class AnsibleIT extends OnFreshHosts {
             database.database(),
             database.password());
     try (AcknowledgedWriter writer = startPatientWriter(byVirtualIp)) {
-      assertThat(shell(blocks.next()))
-          .as("a dry run after the installation")
-          .matches(NOTHING_CHANGED);
+      String dryRun = blocks.next();
+      assertThat(shell(dryRun)).as("a dry run after the installation").matches(NOTHING_CHANGED);
+      String mistake = "-e '{primacy_parameters: {work_mm: 8MB}}'";
+      assertThat(shell("! " + dryRun.replace("--check --diff", mistake)))
+          .contains("did you mean work_mem?");
+      String _ = shell("ssh pg1 '! grep work_mm /etc/primacy/primacy.yaml'");
 
       changePackage();
       System.out.println(shell(blocks.next()));

@@ -31,6 +31,7 @@ import picocli.CommandLine.Command;
       ClusterCommand.class,
       StatusCommand.class,
       CheckCommand.class,
+      CheckConfigCommand.class,
       ManagersCommand.class,
       TopologyCommand.class,
       SwitchoverCommand.class,

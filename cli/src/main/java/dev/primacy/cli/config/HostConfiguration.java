@@ -44,6 +44,13 @@ public final class HostConfiguration {
     return result(host.map(HostSections::agents), findings);
   }
 
+  /** Returns the mistakes in the file. Opens no certificate and no password file. */
+  public static List<ConfigurationProblem> problems(Path file, Map<String, String> environment) {
+    Findings findings = new Findings();
+    var _ = read(file, environment, CertificateRole.OPERATOR, findings);
+    return findings.inOrder();
+  }
+
   private static <T> Result<T> result(Optional<T> settings, Findings findings) {
     return findings.isEmpty() && settings.isPresent()
         ? new Result.Good<>(settings.get())

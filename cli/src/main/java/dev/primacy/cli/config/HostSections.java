@@ -23,8 +23,8 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
   private static final SettingType<String> ACCEPTED = SettingType.literal("accepted");
 
   /**
-   * @param role the process that reads the file: a manager or an agent. Files that only the other
-   *     one may open are not checked
+   * @param role who reads the file: a manager, an agent or an operator. Files that only another one
+   *     may open are not checked
    */
   static HostSections read(SourceValue root, CertificateRole role, Section.Reading reading) {
     Section top = Section.of(root, reading);
@@ -62,12 +62,16 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
   }
 
   private static void requireSectionOf(CertificateRole role, Section top, Findings findings) {
+    boolean hasAgent = top.has("agent") || top.has("agents");
     if (role == CertificateRole.MANAGER && !top.has("manager")) {
       findings.add(
           top.place(), "manager", "is missing", "add this section to run one on this host");
     }
-    if (role == CertificateRole.AGENT && !top.has("agent") && !top.has("agents")) {
+    if (role == CertificateRole.AGENT && !hasAgent) {
       findings.add(top.place(), "agent", "is missing", "add this section to run one on this host");
+    }
+    if (role == CertificateRole.OPERATOR && !top.has("manager") && !hasAgent) {
+      findings.add(top.place(), "", "describes no process", "add a section manager or agent");
     }
   }
 

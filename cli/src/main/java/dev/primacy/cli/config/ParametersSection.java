@@ -52,13 +52,13 @@ final class ParametersSection {
    * Returns the settings, by name in lower case.
    *
    * @param binDir where PostgreSQL's programs are
-   * @param isAgent whether this process may run them
+   * @param runsPostgres whether this process may run them
    */
   static SortedMap<String, String> read(
-      Section section, Path binDir, boolean isAgent, Findings findings) {
+      Section section, Path binDir, boolean runsPostgres, Findings findings) {
     ParametersSection reader = new ParametersSection(section, findings);
     section.names().forEach(reader::take);
-    if (isAgent && binDir.resolve("postgres").toFile().canExecute()) {
+    if (runsPostgres && binDir.resolve("postgres").toFile().canExecute()) {
       reader.check(binDir);
     }
     return reader.parameters;

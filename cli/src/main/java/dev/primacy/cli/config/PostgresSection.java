@@ -72,7 +72,7 @@ final class PostgresSection {
 
   private Path binDir() {
     Path binDir = section.required("bin_dir", SettingType.PATH);
-    if (role == CertificateRole.AGENT
+    if (role != CertificateRole.MANAGER
         && !binDir.equals(SettingType.PATH.standIn())
         && !binDir.resolve("postgres").toFile().canExecute()) {
       findings.add(
@@ -123,10 +123,10 @@ final class PostgresSection {
   }
 
   private SortedMap<String, String> parameters(Path binDir) {
-    boolean isAgent = role == CertificateRole.AGENT;
+    boolean runsPostgres = role != CertificateRole.MANAGER;
     return section
         .section("parameters")
-        .map(s -> ParametersSection.read(s, binDir, isAgent, findings))
+        .map(s -> ParametersSection.read(s, binDir, runsPostgres, findings))
         .orElseGet(TreeMap::new);
   }
 
