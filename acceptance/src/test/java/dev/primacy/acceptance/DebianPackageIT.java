@@ -78,6 +78,22 @@ final class DebianPackageIT {
   }
 
   @Test
+  void theArchiveRunsWhereverItIsUnpacked(@TempDir Path other)
+      throws IOException, InterruptedException {
+    run("tar", "-xf", PACKAGE.resolveSibling("primacy.tar.gz").toString(), "-C", other.toString());
+    assertThat(run(other.resolve("primacy/primacy").toString(), "version")).contains("(Java 25");
+    assertThat(other.resolve("primacy/system/lib/systemd/system/primacy-agent.service")).exists();
+  }
+
+  @Test
+  void needrestartLeavesTheServicesAlone() throws IOException, InterruptedException {
+    String rule =
+        "do $ARGV[0]; print $nrconf{override_rc}{$_} for grep { 'primacy-agent.service' =~ $_ } keys %{$nrconf{override_rc}}";
+    assertThat(run("perl", "-e", rule, host + "/etc/needrestart/conf.d/primacy.conf"))
+        .isEqualTo("0");
+  }
+
+  @Test
   void aLaterCommitGivesAHigherVersionForThisMachine() throws IOException, InterruptedException {
     assertThat(run("dpkg-deb", "--field", PACKAGE.toString(), "Version"))
         .matches("\\d+\\.\\d+\\.\\d+(~snapshot20\\d{12})?\\n");
@@ -132,10 +148,10 @@ final class DebianPackageIT {
   void systemdAcceptsTheUnits() throws IOException, InterruptedException {
     Assumptions.assumeTrue(
         Files.isExecutable(Path.of("/usr/bin/systemd-analyze")), "systemd-analyze is missing");
-    for (String name : List.of("primacy-agent.service", "primacy-manager.service")) {
-      Path unit = host.resolve("lib/systemd/system").resolve(name);
+    for (String name : List.of("agent", "manager", "pooler@", "virtual-ip@")) {
+      Path unit = host.resolve("lib/systemd/system/primacy-" + name + ".service");
       String text = Files.readString(unit).replace("/usr/bin/primacy", host + "/usr/bin/primacy");
-      Path copy = Files.writeString(host.resolve(name), text);
+      Path copy = Files.writeString(host.resolve(unit.getFileName()), text);
       assertThat(run("systemd-analyze", "verify", "--man=no", copy.toString())).isEmpty();
     }
   }

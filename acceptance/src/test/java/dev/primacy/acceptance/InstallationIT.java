@@ -51,6 +51,8 @@ class InstallationIT extends OnFreshHosts {
       String next = awaitSteady();
       assertThat(next).as("another node takes over before a shutdown").isNotEqualTo(primary);
       assertThat(shell("primacy history")).contains("by the shutdown of " + primary);
+      assertThat(shell("ssh %s journalctl -u primacy-agent -g PostgreSQL".formatted(primary)))
+          .contains("PostgreSQL has stopped");
       System.out.println("its host is restarted: " + after(writer, gaps));
 
       String before = postmaster(next);
@@ -112,11 +114,14 @@ class InstallationIT extends OnFreshHosts {
         .contains("disabled");
   }
 
-  /** The agent crashes, and Debian restarts its own clusters, as after an upgrade of PostgreSQL. */
+  /** The agent crashes. Then the scripts of an upgrade of PostgreSQL run, and Debian's restart. */
   private static void disturbAgent(String host) throws IOException, InterruptedException {
     String _ =
         shell(
-            "ssh %s 'systemctl kill --kill-who=main -s KILL primacy-agent && systemctl restart postgresql'"
+            """
+            ssh %s 'systemctl kill --kill-who=main -s KILL primacy-agent &&
+              dpkg-reconfigure -f noninteractive postgresql-15 && systemctl restart postgresql'
+            """
                 .formatted(host));
     awaitSteady();
   }

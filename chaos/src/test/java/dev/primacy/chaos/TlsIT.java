@@ -2,20 +2,28 @@ package dev.primacy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.client.PrimacyDataSource;
+import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalCluster;
+import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.localcluster.ProgramRunner;
+import dev.primacy.metrics.Page;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.PrivateCa;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.UserPrincipal;
@@ -25,10 +33,12 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -102,6 +112,34 @@ class TlsIT {
         assertThat(client.getMetaData().getURL())
             .contains(cluster.plan().node(cluster.primary()).postgres().toString());
       }
+    }
+  }
+
+  @Test
+  void metricsNeedACertificateAndTellWhenTheOwnOneExpires() throws Exception {
+    LocalClusterLayout plan = CLUSTER.cluster().plan();
+    TlsFiles caller = TlsFiles.open(plan.tls(), CertificateRole.OPERATOR, System.out::println);
+    Set<CertificateRole> servers = EnumSet.of(CertificateRole.MANAGER, CertificateRole.AGENT);
+    SSLContext stranger = SSLContext.getInstance("TLS");
+    stranger.init(null, new TrustManager[] {caller.trusting(servers)}, null);
+    Map<String, Address> ports =
+        Map.of(
+            "manager", plan.managers().getFirst().http(), "agent", plan.nodes().getFirst().http());
+
+    for (Map.Entry<String, Address> port : ports.entrySet()) {
+      Page page = metrics(port.getValue(), caller.context(servers));
+      assertThat(page.only("primacy_%s_certificate_remaining_seconds".formatted(port.getKey())))
+          .isCloseTo((double) caller.remaining().toSeconds(), within(600.0));
+      assertThatThrownBy(() -> metrics(port.getValue(), stranger)).isInstanceOf(IOException.class);
+    }
+  }
+
+  private static Page metrics(Address port, SSLContext tls)
+      throws IOException, InterruptedException {
+    URI page = URI.create("https://localhost:%d/metrics".formatted(port.port()));
+    HttpRequest request = HttpRequest.newBuilder(page).timeout(RealCluster.SOON).build();
+    try (HttpClient client = HttpClient.newBuilder().sslContext(tls).build()) {
+      return Page.read(client.send(request, BodyHandlers.ofString()).body());
     }
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.AgentServiceGrpc;
+import dev.primacy.api.v1.HandOverRequest;
 import dev.primacy.api.v1.HandoverServiceGrpc;
 import dev.primacy.api.v1.ManagerServiceGrpc;
 import dev.primacy.api.v1.OperatorServiceGrpc;
@@ -62,7 +63,7 @@ class CallerCheckTest {
   private static final List<BindableService> SERVICES =
       List.of(
           new AgentServiceGrpc.AgentServiceImplBase() {},
-          new HandoverServiceGrpc.HandoverServiceImplBase() {},
+          new HandoverHandler(_ -> SwitchoverResponse.getDefaultInstance()),
           new ManagerServiceGrpc.ManagerServiceImplBase() {},
           new PoolerServiceGrpc.PoolerServiceImplBase() {},
           new OperatorServiceGrpc.OperatorServiceImplBase() {
@@ -174,6 +175,14 @@ class CallerCheckTest {
                     .setTo("n\u001b1")
                     .build());
     assertThat(NAMES).containsExactly("ada at 127.0.0.1", "n\uFFFD1");
+  }
+
+  @Test
+  void anAgentMayNotMoveThePrimaryOfAnotherNode() {
+    var agent = HandoverServiceGrpc.newBlockingStub(CHANNELS.get(CertificateRole.AGENT));
+    HandOverRequest other = HandOverRequest.newBuilder().setCluster("orders").setNode("n2").build();
+    assertThat(catchThrowableOfType(StatusRuntimeException.class, () -> agent.handOver(other)))
+        .hasMessageContaining("may not move the primary from orders/n2");
   }
 
   @Test

@@ -1,0 +1,55 @@
+package dev.primacy.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.MemoryBuilder;
+import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.Goal;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+final class HostShutdownTest {
+  private final AtomicInteger asked = new AtomicInteger();
+
+  @Test
+  void asksForASwitchoverAsLongAsTheClusterNeedsTheNode() throws Exception {
+    HostShutdown.handOver(
+        () -> report(asked.get() < 3 ? new Goal.StopPrimary() : new Goal.Stopped()),
+        () -> answer());
+
+    assertThat(asked).hasValue(3);
+  }
+
+  /** A switchover that is under way would get a minute. */
+  @Test
+  @Timeout(40)
+  void waitsForAStandbyButThenLetsTheHostShutDown() throws Exception {
+    HostShutdown.handOver(() -> report(new Goal.StopPrimary()), () -> answer("no standby streams"));
+
+    assertThat(asked).hasValueGreaterThan(1);
+  }
+
+  private List<String> answer(String... hindrances) {
+    asked.incrementAndGet();
+    return List.of(hindrances);
+  }
+
+  private static Optional<AgentReport> report(Goal goal) {
+    AgentReport usual =
+        ClusterBuilder.aCluster().withPrimary("a").withStandby("b").sights().report("a");
+    AgentMemory memory = MemoryBuilder.aMemory().goal(goal).build();
+    return Optional.of(
+        new AgentReport(
+            usual.node(),
+            usual.settings(),
+            usual.incarnation(),
+            memory,
+            usual.facts(),
+            usual.asked()));
+  }
+}
