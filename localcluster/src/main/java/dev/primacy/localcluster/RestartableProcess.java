@@ -86,9 +86,8 @@ final class RestartableProcess {
     return process.filter(Process::isAlive).map(Process::toHandle);
   }
 
-  /** Ends the process for good with SIGTERM; returns false if it has not ended in time. */
-  boolean end(Duration limit) throws InterruptedException {
-    terminate();
+  /** Returns false if the process has not ended in time. */
+  boolean awaitEnd(Duration limit) throws InterruptedException {
     Optional<Process> ending;
     synchronized (this) {
       ending = process;

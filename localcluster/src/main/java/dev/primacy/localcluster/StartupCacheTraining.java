@@ -30,6 +30,7 @@ public final class StartupCacheTraining {
 
   private static final Duration STEADY = Duration.ofMinutes(3);
   private static final Duration SOON = Duration.ofMinutes(1);
+  private static final Duration SAVING = Duration.ofMinutes(2);
   private static final String MANAGER = "manager";
   private static final String AGENT = "agent";
 
@@ -125,8 +126,13 @@ public final class StartupCacheTraining {
     move();
     changeLeader(leader.id());
     progress.accept("saving the start-up caches");
-    keep(MANAGER, cluster.processes().manager(leader.id()), leader.directory());
-    keep(AGENT, cluster.processes().agent(successor.id()), successor.directory());
+    RestartableProcess manager = cluster.processes().manager(leader.id());
+    RestartableProcess agent = cluster.processes().agent(successor.id());
+    // A JVM writes its cache when it ends. That takes long, so both do it at the same time.
+    manager.terminate();
+    agent.terminate();
+    keep(MANAGER, manager, leader.directory());
+    keep(AGENT, agent, successor.directory());
   }
 
   private PlannedManager leader() {
@@ -189,12 +195,12 @@ public final class StartupCacheTraining {
     cluster.awaitManagers(SOON);
   }
 
-  /** Ends a process, whose JVM then writes the cache, and installs that cache. */
+  /** Waits until a process has ended, and installs the cache that it has written. */
   private void keep(String role, RestartableProcess child, Path directory) {
     Path learnt = directory.resolve(LocalClusterProcesses.LEARNT);
     Path target = cache(home, role);
     try {
-      if (!child.end(SOON) || !Files.isRegularFile(learnt, LinkOption.NOFOLLOW_LINKS)) {
+      if (!child.awaitEnd(SAVING) || !Files.isRegularFile(learnt, LinkOption.NOFOLLOW_LINKS)) {
         throw new CommandFailure(
             Exit.FAILED, child.name() + " saved no start-up cache; its log says why");
       }

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,19 +34,22 @@ final class CanaryTest {
 
   // Where the longest searches ended last time. If the world changes, they search on from there.
   private static final Map<String, Long> FIRST_SEEDS =
-      Map.of(
-          "manager.downIsStated",
-          2660L,
-          "manager.leaseProven",
-          1815L,
-          "node.attachCheck",
-          792L,
-          "node.promoteOncePerEpoch",
-          3013L,
-          "shell.missingMayKnowMore",
-          717L,
-          "shell.recoverAfterPledge",
-          472L);
+      Map.ofEntries(
+          Map.entry("host.oneStreamEach", 735L),
+          Map.entry("host.proveLoaded", 226L),
+          Map.entry("manager.downIsStated", 2660L),
+          Map.entry("manager.fenceAsked", 723L),
+          Map.entry("manager.floor", 673L),
+          Map.entry("manager.leaseProven", 1815L),
+          Map.entry("manager.pendingRulesCount", 392L),
+          Map.entry("manager.vouching", 195L),
+          Map.entry("node.attachCheck", 792L),
+          Map.entry("node.promoteOncePerEpoch", 3013L),
+          Map.entry("shell.missingMayKnowMore", 758L),
+          Map.entry("shell.recoverAfterPledge", 578L));
+
+  // Several safety rules share a world.
+  private static final Map<Scenario, SimulationResult> WITH_ALL_RULES = new ConcurrentHashMap<>();
 
   /**
    * If managers forget while hosts are restored from backups, more invariants break than this
@@ -106,11 +110,14 @@ final class CanaryTest {
   @ParameterizedTest
   @MethodSource("worlds")
   void holdsWithAllRules(String rule) throws InterruptedException {
-    Search.Findings found =
-        new Search(seed -> Simulation.run(allRules(rule, seed)), false).over(1, 100);
+    Search.Findings found = new Search(seed -> runOnce(allRules(rule, seed)), false).over(1, 100);
     List<SimulationResult.Failed> failed =
         found.failed().stream().filter(f -> isFound(rule, f)).toList();
     assertThat(failed.stream().map(SimulationResult.Failed::report)).isEmpty();
+  }
+
+  private static SimulationResult runOnce(Scenario scenario) {
+    return WITH_ALL_RULES.computeIfAbsent(scenario, Simulation::run);
   }
 
   static SortedSet<String> worlds() {
