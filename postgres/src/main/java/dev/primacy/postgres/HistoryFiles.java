@@ -174,7 +174,7 @@ public record HistoryFiles(Path wal) {
   private static long hash(byte[] content) {
     try {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(content);
-      return Timeline.idByHand(ByteBuffer.wrap(digest).getLong());
+      return ByteBuffer.wrap(digest).getLong() & Long.MAX_VALUE;
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every Java has SHA-256", e);
     }

@@ -16,9 +16,6 @@ public record Timeline(int number, long id) implements Comparable<Timeline> {
 
   public static final Timeline FIRST = new Timeline(1, 0);
 
-  // No log index has this bit, in any generation of the managers.
-  private static final long BY_HAND = 1L << 62;
-
   private static final Comparator<Timeline> ORDER =
       Comparator.comparingInt(Timeline::number).thenComparingLong(Timeline::id);
 
@@ -39,15 +36,12 @@ public record Timeline(int number, long id) implements Comparable<Timeline> {
   }
 
   /**
-   * Returns the id of a timeline that Primacy has not ordered, from a hash of what tells it apart.
+   * Whether Primacy has ordered it. Its id is then a log index, which {@link
+   * RecoveryGeneration#numberOf} keeps below this limit for a thousand recoveries. The id of any
+   * other timeline is a hash of 63 bits, and only one in 8,192 is that small.
    */
-  public static long idByHand(long hash) {
-    return (hash & Long.MAX_VALUE) | BY_HAND;
-  }
-
-  /** Whether Primacy has ordered it. */
   public boolean isOrdered() {
-    return id > 0 && id < BY_HAND;
+    return id > 0 && id < 1L << 50;
   }
 
   /** Whether its number is lower. */

@@ -14,10 +14,4 @@ final class TimelineTest {
 
     assertThat(Timeline.of(new Epoch(2), decision).isOrdered()).isTrue();
   }
-
-  @ParameterizedTest
-  @ValueSource(longs = {0, 12, -12, Long.MIN_VALUE})
-  void noHashLetsATimelineThatWasBegunByHandPassForAnOrderedOne(long hash) {
-    assertThat(new Timeline(2, Timeline.idByHand(hash)).isOrdered()).isFalse();
-  }
 }

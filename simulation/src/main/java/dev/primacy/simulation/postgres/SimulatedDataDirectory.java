@@ -108,7 +108,7 @@ final class SimulatedDataDirectory {
       return new Timeline(number, number);
     }
     return next.filter(planned -> planned.number() == number)
-        .orElseGet(() -> new Timeline(number, Timeline.idByHand(dice.between(1L << 32, 1L << 62))));
+        .orElseGet(() -> new Timeline(number, dice.between(1L << 32, 1L << 62)));
   }
 
   /**
