@@ -39,6 +39,8 @@ final class CheckConfigCommand implements Runnable {
       throw new CommandFailure(
           Exit.CONFIGURATION, "correct the file (see above) before a manager or an agent reads it");
     }
-    shell.out().println(config + " has no mistake");
+    shell
+        .out()
+        .println(config + " has no mistake; certificates and password files were not checked");
   }
 }

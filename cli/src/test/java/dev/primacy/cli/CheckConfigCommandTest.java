@@ -18,7 +18,7 @@ final class CheckConfigCommandTest extends CommandFixture {
   @Test
   void acceptsTheExampleOfThePackageWithoutItsSecrets() throws IOException {
     assertThat(check(example())).as(this::err).isZero();
-    assertThat(out()).endsWith("has no mistake\n");
+    assertThat(out()).contains("has no mistake");
   }
 
   @Test

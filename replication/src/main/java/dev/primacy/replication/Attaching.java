@@ -100,7 +100,8 @@ final class Attaching {
 
   /**
    * Stops the server and deletes history files. A running server would keep aiming at their
-   * timeline: it would ask for the wrong WAL, and its promotion would copy a file that is gone.
+   * timeline: it would ask for the wrong WAL, and its promotion would copy a file that is gone. If
+   * the upstream has the same timeline, this costs a needless restart.
    */
   private EffectOutcome forget(List<Path> files, Deadline deadline)
       throws SQLException, IOException {
