@@ -4,14 +4,13 @@ import dev.primacy.agent.AgentSettings;
 import dev.primacy.cli.config.ConfigurationProblem;
 import dev.primacy.cli.config.HostConfiguration;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 
 /** The {@code agent} command: runs the agents of this host until SIGTERM. */
 @Command(
@@ -27,11 +26,7 @@ final class AgentCommand implements Runnable {
 
   private static final Logger LOG = LoggerFactory.getLogger(AgentCommand.class);
 
-  @Option(
-      names = "--config",
-      paramLabel = "FILE",
-      description = "The configuration file. Default: ${DEFAULT-VALUE}.")
-  private Path config = HostConfiguration.DEFAULT_FILE;
+  @Mixin private final ConfigOption config = new ConfigOption();
 
   private final CommandContext shell;
 
@@ -42,7 +37,7 @@ final class AgentCommand implements Runnable {
   @Override
   public void run() {
     List<AgentSettings> all =
-        DaemonCommand.settings(HostConfiguration.agents(config, shell.environment()), shell);
+        DaemonCommand.settings(HostConfiguration.agents(config.file(), shell.environment()), shell);
     DaemonCommand.run(() -> run(all));
   }
 
@@ -64,13 +59,13 @@ final class AgentCommand implements Runnable {
 
   /** Reads the file again. With any mistake in it, nothing changes. */
   private void reload(List<RunningAgent> agents) {
-    switch (HostConfiguration.agents(config, shell.environment())) {
+    switch (HostConfiguration.agents(config.file(), shell.environment())) {
       case HostConfiguration.Result.Good<List<AgentSettings>>(List<AgentSettings> all) ->
           agents.forEach(agent -> agent.reconfigure(all));
       case HostConfiguration.Result.Bad<List<AgentSettings>>(
               List<ConfigurationProblem> problems) -> {
         problems.forEach(problem -> LOG.warn("{}", problem));
-        LOG.warn("{} has mistakes (see above), so the agents keep their settings", config);
+        LOG.warn("{} has mistakes (see above), so the agents keep their settings", config.file());
         String problem = "nothing of it applies, because of a mistake: " + problems.getFirst();
         agents.forEach(agent -> agent.refuseConfiguration(problem));
       }

@@ -4,10 +4,9 @@ import dev.primacy.cli.config.ConfigurationProblem;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
-import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 
 /** The {@code check-config} command: finds mistakes in a file before a restart depends on it. */
 @Command(
@@ -19,11 +18,7 @@ import picocli.CommandLine.Option;
     })
 final class CheckConfigCommand implements Runnable {
 
-  @Option(
-      names = "--config",
-      paramLabel = "FILE",
-      description = "The configuration file. Default: ${DEFAULT-VALUE}.")
-  private Path config = HostConfiguration.DEFAULT_FILE;
+  @Mixin private final ConfigOption config = new ConfigOption();
 
   private final CommandContext shell;
 
@@ -33,7 +28,8 @@ final class CheckConfigCommand implements Runnable {
 
   @Override
   public void run() {
-    List<ConfigurationProblem> problems = HostConfiguration.problems(config, shell.environment());
+    List<ConfigurationProblem> problems =
+        HostConfiguration.problems(config.file(), shell.environment());
     if (!problems.isEmpty()) {
       problems.forEach(problem -> shell.err().println(problem));
       throw new CommandFailure(
@@ -41,6 +37,7 @@ final class CheckConfigCommand implements Runnable {
     }
     shell
         .out()
-        .println(config + " has no mistake; certificates and password files were not checked");
+        .println(
+            config.file() + " has no mistake; certificates and password files were not checked");
   }
 }

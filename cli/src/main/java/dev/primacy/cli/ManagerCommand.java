@@ -6,13 +6,12 @@ import dev.primacy.manager.BuildVersion;
 import dev.primacy.manager.Manager;
 import dev.primacy.manager.ManagerSettings;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 
 /** The {@code manager} command: runs the manager of this host until SIGTERM. */
 @Command(
@@ -24,11 +23,7 @@ import picocli.CommandLine.Option;
     })
 final class ManagerCommand implements Runnable {
 
-  @Option(
-      names = "--config",
-      paramLabel = "FILE",
-      description = "The configuration file. Default: ${DEFAULT-VALUE}.")
-  private Path config = HostConfiguration.DEFAULT_FILE;
+  @Mixin private final ConfigOption config = new ConfigOption();
 
   private final CommandContext shell;
 
@@ -39,7 +34,8 @@ final class ManagerCommand implements Runnable {
   @Override
   public void run() {
     ManagerSettings settings =
-        DaemonCommand.settings(HostConfiguration.manager(config, shell.environment()), shell);
+        DaemonCommand.settings(
+            HostConfiguration.manager(config.file(), shell.environment()), shell);
     DaemonCommand.run(() -> run(settings));
   }
 

@@ -8,9 +8,9 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.io.IOException;
 import java.net.Inet4Address;
-import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -29,11 +29,7 @@ final class VirtualIpCommand implements Runnable {
       description = "An unused IPv4 address in the subnet of the nodes.")
   private String address = "";
 
-  @Option(
-      names = "--config",
-      paramLabel = "FILE",
-      description = "The agent's configuration file. Default: ${DEFAULT-VALUE}.")
-  private Path config = HostConfiguration.DEFAULT_FILE;
+  @Mixin private final ConfigOption config = new ConfigOption();
 
   @Option(
       names = "--cluster",
@@ -70,7 +66,7 @@ final class VirtualIpCommand implements Runnable {
 
   private AgentSettings node() {
     List<AgentSettings> all =
-        DaemonCommand.settings(HostConfiguration.agents(config, shell.environment()), shell);
+        DaemonCommand.settings(HostConfiguration.agents(config.file(), shell.environment()), shell);
     List<AgentSettings> named =
         all.stream()
             .filter(node -> cluster.isEmpty() || node.cluster().name().equals(cluster))
@@ -86,7 +82,7 @@ final class VirtualIpCommand implements Runnable {
           Exit.CONFIGURATION,
           ("PostgreSQL would not answer at %s; in %s, set agent.postgres.listen to 0.0.0.0:%d"
                   + " and agent.postgres.address to the own address of this host")
-              .formatted(address, config, listen.port()));
+              .formatted(address, config.file(), listen.port()));
     }
     return named.getFirst();
   }
