@@ -4,6 +4,7 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.io.PrintWriter;
 import java.util.Arrays;
+import java.util.List;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import picocli.CommandLine;
@@ -29,14 +30,19 @@ public final class Main {
   }
 
   static int run(String[] arguments, CommandContext shell) {
-    int code = commandLine(shell).execute(arguments);
+    int code = commandLine(shell, RootCommand.subcommandsFor(arguments)).execute(arguments);
     shell.out().flush();
     // If the output could not be written (full disk, closed pipe), the command has failed.
     return code == ExitCode.OK && shell.out().checkError() ? Exit.FAILED.code() : code;
   }
 
   static CommandLine commandLine(CommandContext shell) {
+    return commandLine(shell, RootCommand.SUBCOMMANDS);
+  }
+
+  private static CommandLine commandLine(CommandContext shell, List<Class<?>> subcommands) {
     CommandLine line = new CommandLine(new RootCommand(), new CommandFactory(shell));
+    subcommands.forEach(line::addSubcommand);
     line.setOut(new PrintWriter(shell.out(), true, shell.out().charset()));
     line.setErr(new PrintWriter(shell.err(), true, shell.err().charset()));
     line.setCaseInsensitiveEnumValuesAllowed(true);

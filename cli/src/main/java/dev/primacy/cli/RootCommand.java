@@ -2,6 +2,7 @@ package dev.primacy.cli;
 
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import java.util.List;
 import picocli.CommandLine.Command;
 
 /** The command {@code primacy} itself. Without a subcommand, it only refers to the help. */
@@ -20,35 +21,50 @@ import picocli.CommandLine.Command;
       "3:no manager answers",
       "4:not finished in time; it may still complete",
       "78:a problem on this host: configuration, Java or PostgreSQL"
-    },
-    subcommands = {
-      PlaygroundCommand.class,
-      ManagerCommand.class,
-      AgentCommand.class,
-      PoolerCommand.class,
-      VirtualIpCommand.class,
-      RehearseCommand.class,
-      ClusterCommand.class,
-      StatusCommand.class,
-      CheckCommand.class,
-      CheckConfigCommand.class,
-      ManagersCommand.class,
-      TopologyCommand.class,
-      SwitchoverCommand.class,
-      FailoverCommand.class,
-      RestartCommand.class,
-      ResumeCommand.class,
-      ReinitCommand.class,
-      RemoveNodeCommand.class,
-      ExplainCommand.class,
-      HistoryCommand.class,
-      DsnCommand.class,
-      CertCommand.class,
-      CompletionCommand.class,
-      ManualPages.class,
-      VersionCommand.class
     })
 final class RootCommand implements Runnable {
+
+  /** In the order of the help. */
+  static final List<Class<?>> SUBCOMMANDS =
+      List.of(
+          PlaygroundCommand.class,
+          ManagerCommand.class,
+          AgentCommand.class,
+          PoolerCommand.class,
+          VirtualIpCommand.class,
+          RehearseCommand.class,
+          ClusterCommand.class,
+          StatusCommand.class,
+          CheckCommand.class,
+          CheckConfigCommand.class,
+          ManagersCommand.class,
+          TopologyCommand.class,
+          SwitchoverCommand.class,
+          FailoverCommand.class,
+          RestartCommand.class,
+          ResumeCommand.class,
+          ReinitCommand.class,
+          RemoveNodeCommand.class,
+          ExplainCommand.class,
+          HistoryCommand.class,
+          DsnCommand.class,
+          CertCommand.class,
+          CompletionCommand.class,
+          ManualPages.class,
+          VersionCommand.class);
+
+  /**
+   * Returns the subcommand that the arguments name, or else all. Reading the options of all would
+   * delay each start.
+   */
+  static List<Class<?>> subcommandsFor(String[] arguments) {
+    String first = arguments.length == 0 ? "" : arguments[0];
+    return SUBCOMMANDS.stream()
+        .filter(type -> type.getAnnotation(Command.class).name().equals(first))
+        .findFirst()
+        .map(List::<Class<?>>of)
+        .orElse(SUBCOMMANDS);
+  }
 
   @Override
   public void run() {
