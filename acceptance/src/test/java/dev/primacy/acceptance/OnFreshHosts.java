@@ -1,7 +1,6 @@
 package dev.primacy.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.cluster.Address;
 import dev.primacy.localcluster.AcknowledgedWriter;
@@ -30,7 +29,7 @@ abstract class OnFreshHosts {
   static final Duration PATIENCE = Duration.ofMinutes(3);
 
   private static final Pattern COMMANDS = Pattern.compile("(?s)\n```sh\n(.*?)```");
-  private static final Pattern PRIMARY = Pattern.compile("steady +primary (pg[0-9])");
+  private static final Pattern PRIMARY = Pattern.compile("(pg[0-9]) is primary, and commits work");
   private static final Duration PAUSE = Duration.ofMillis(25);
   private static final int SOME_ROWS = 100;
 
@@ -106,17 +105,11 @@ abstract class OnFreshHosts {
   }
 
   /** Waits until no problem is left, and returns the name of the primary. */
-  static String awaitSteady() {
-    return await()
-        .atMost(PATIENCE)
-        .pollInterval(Duration.ofSeconds(2))
-        .ignoreExceptions()
-        .until(
-            () -> {
-              Matcher primary = PRIMARY.matcher(shell("if primacy check; then primacy status; fi"));
-              return primary.find() ? primary.group(1) : "";
-            },
-            primary -> !primary.isEmpty());
+  static String awaitSteady() throws IOException, InterruptedException {
+    String said = shell("primacy check --wait " + PATIENCE.toSeconds());
+    Matcher primary = PRIMARY.matcher(said);
+    assertThat(primary.find()).as(said).isTrue();
+    return primary.group(1);
   }
 
   /** Creates the database of an application. */

@@ -6,8 +6,11 @@ import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.output.CheckText;
+import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -29,6 +32,8 @@ import picocli.CommandLine.Parameters;
     })
 final class CheckCommand implements Callable<Integer> {
 
+  private static final Duration PAUSE = Duration.ofSeconds(1);
+
   @Mixin private RemoteOptions remote;
 
   @Parameters(
@@ -45,6 +50,13 @@ final class CheckCommand implements Callable<Integer> {
       description = "A setting that waits for a restart of PostgreSQL is no problem.")
   private boolean allowsPendingRestart;
 
+  @Option(
+      names = "--wait",
+      paramLabel = "SECONDS",
+      description =
+          "Check again each second until there is no problem, for at most so long. Print only the last result.")
+  private int waitSeconds;
+
   private final CommandContext shell;
 
   CheckCommand(CommandContext shell) {
@@ -54,16 +66,41 @@ final class CheckCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (waitSeconds < 0) {
+      throw new CommandFailure(Exit.USAGE, "--wait must be 0 or more seconds");
+    }
+    CheckText text =
+        waitSeconds == 0
+            ? check()
+            : new Polling(Duration.ofSeconds(waitSeconds), PAUSE)
+                .until(this::passedCheck)
+                .orElseGet(this::check);
+    text.lines(remote.style(), quiet).forEach(shell.out()::println);
+    if (text.hasProblems() && !quiet) {
+      shell.say("problems were found; for details: primacy status");
+    }
+    return text.hasProblems() ? Exit.FAILED.code() : Exit.DONE.code();
+  }
+
+  /** Returns nothing while there is a problem, or while no manager answers. */
+  private Optional<CheckText> passedCheck() {
+    try {
+      return Optional.of(check()).filter(text -> !text.hasProblems());
+    } catch (CommandFailure e) {
+      if (e.exit() == Exit.USAGE || e.exit() == Exit.CONFIGURATION) {
+        throw e; // waiting does not mend it
+      }
+      return Optional.empty();
+    }
+  }
+
+  private CheckText check() {
     StatusRequest request =
         StatusRequest.newBuilder().setCluster(cluster == null ? "" : cluster).build();
+    // A new client each time, because gRPC waits ever longer before it connects again.
     try (ManagerClient managers = remote.connect()) {
       StatusResponse status = managers.leader(operator -> operator.status(request));
-      CheckText text = CheckText.of(allowsPendingRestart ? withoutPendingRestarts(status) : status);
-      text.lines(remote.style(), quiet).forEach(shell.out()::println);
-      if (text.hasProblems() && !quiet) {
-        shell.say("problems were found; for details: primacy status");
-      }
-      return text.hasProblems() ? Exit.FAILED.code() : Exit.DONE.code();
+      return CheckText.of(allowsPendingRestart ? withoutPendingRestarts(status) : status);
     }
   }
 

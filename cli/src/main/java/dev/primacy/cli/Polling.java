@@ -8,9 +8,11 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /** Repeats a query until it returns a result or the time limit is reached. */
-record Polling(Duration limit) {
+record Polling(Duration limit, Duration pause) {
 
-  private static final Duration PAUSE = Duration.ofMillis(50);
+  Polling(Duration limit) {
+    this(limit, Duration.ofMillis(50));
+  }
 
   <T> Optional<T> until(Supplier<Optional<T>> question) {
     long deadline = System.nanoTime() + limit.toNanos();
@@ -19,7 +21,7 @@ record Polling(Duration limit) {
       if (answer.isPresent() || deadline - System.nanoTime() <= 0) {
         return answer;
       }
-      LockSupport.parkNanos(PAUSE.toNanos());
+      LockSupport.parkNanos(pause.toNanos());
       if (Thread.interrupted()) {
         throw new CommandFailure(Exit.FAILED, "interrupted");
       }
