@@ -83,6 +83,10 @@
     <plugins>
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <!-- These tests mostly wait for PostgreSQL, and most other modules wait for them. -->
+          <forkCount>2</forkCount>
+        </configuration>
         <executions>
           <execution>
             <id>contract tests on ${newest.postgresql}, if .ci/run installed it</id>

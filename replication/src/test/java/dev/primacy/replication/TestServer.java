@@ -18,8 +18,6 @@ import dev.primacy.postgres.Program;
 import dev.primacy.postgres.RunningProcesses;
 import dev.primacy.postgres.SuperuserSession;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -60,7 +58,7 @@ final class TestServer implements AutoCloseable {
         files.resolve("postgresql.conf"),
         files.resolve("pg_hba.conf"),
         Files.createDirectories(root.resolve(name).resolve("state")),
-        new Address("127.0.0.1", freePort()),
+        new Address("127.0.0.1", TestPorts.reserve()),
         new LocalServerSettings.Admin(sockets, System.getProperty("user.name"), "postgres"),
         new LocalServerSettings.Login("primacy_replication", password(root, "replication")),
         Map.of("shared_buffers", "16MB", "max_connections", "40"),
@@ -93,12 +91,6 @@ final class TestServer implements AutoCloseable {
       DurableFiles.write(file, "pass:" + name + "\n");
     }
     return file;
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
   }
 
   String address() {
