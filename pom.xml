@@ -71,6 +71,9 @@
     <!-- Most tests end before the JVM's second tier would pay off, and it competes with the tested processes. -->
     <test.jvm>-XX:TieredStopAtLevel=1</test.jvm>
 
+    <!-- An option for the JVMs of tests. .ci/run sets it where the kernel has transparent huge pages. -->
+    <huge.pages/>
+
     <!-- check, apply or skip -->
     <format>check</format>
   </properties>
@@ -239,7 +242,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseSerialGC ${test.jvm} -Dslf4j.internal.verbosity=ERROR</argLine>
+            <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseSerialGC ${test.jvm} ${huge.pages} -Dslf4j.internal.verbosity=ERROR</argLine>
             <trimStackTrace>true</trimStackTrace>
           </configuration>
         </plugin>
@@ -247,7 +250,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseSerialGC ${test.jvm} -Dslf4j.internal.verbosity=ERROR</argLine>
+            <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseSerialGC ${test.jvm} ${huge.pages} -Dslf4j.internal.verbosity=ERROR</argLine>
           </configuration>
           <executions>
             <execution>

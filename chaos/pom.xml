@@ -88,7 +88,7 @@
             <!-- Managers and agents use start-up caches, as in production. -->
             <PRIMACY_CACHE>on</PRIMACY_CACHE>
             <!-- They live for a minute only. Compiling code before it is needed would take a quarter of their CPU time. -->
-            <PRIMACY_JAVA_OPTS>-XX:CompileThresholdScaling=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining</PRIMACY_JAVA_OPTS>
+            <PRIMACY_JAVA_OPTS>${huge.pages} -XX:CompileThresholdScaling=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining</PRIMACY_JAVA_OPTS>
           </environmentVariables>
         </configuration>
         <executions>
@@ -151,14 +151,6 @@
       <artifactId>primacy-tls</artifactId>
       <version>${project.version}</version>
     </dependency>
-        <dependency>
-          <!-- Not used. With a parallel build, it keeps the seed search from slowing these tests down. -->
-          <groupId>dev.primacy</groupId>
-          <artifactId>primacy-simulation</artifactId>
-          <version>${project.version}</version>
-          <type>pom</type>
-          <scope>test</scope>
-        </dependency>
         <dependency>
           <!-- A strict parser for the text format of the metrics page. -->
           <groupId>dev.primacy</groupId>

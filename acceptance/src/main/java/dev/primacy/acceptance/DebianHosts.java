@@ -160,10 +160,14 @@ final class DebianHosts implements AutoCloseable {
         .withCopyToContainer(Transferable.of(key, OWNER_ONLY), "/root/.ssh/authorized_keys")
         // Otherwise each installation of the package takes a minute for its start-up caches.
         .withCopyToContainer(Transferable.of("PRIMACY_CACHE=off\n"), "/etc/environment")
-        // The daemons live for a minute only, too short for early compilation to pay.
+        // The daemons live for a minute only, too short for early compilation to pay. Huge pages
+        // save CPU time in a virtual machine.
         .withCopyToContainer(
             Transferable.of(
-                "[Manager]\nDefaultEnvironment=_JAVA_OPTIONS=-XX:CompileThresholdScaling=1\n"),
+                """
+                [Manager]
+                DefaultEnvironment="_JAVA_OPTIONS=-XX:CompileThresholdScaling=1 -XX:+UseTransparentHugePages"
+                """),
             "/etc/systemd/system.conf")
         .withTmpFs(Map.of("/run", "rw", "/run/lock", "rw", "/tmp", "rw"))
         .withStartupCheckStrategy(
