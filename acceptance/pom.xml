@@ -39,20 +39,6 @@
       </exclusions>
     </dependency>
     <dependency>
-      <!-- Is tested before, because its low priority does not count against containers. -->
-      <groupId>dev.primacy</groupId>
-      <artifactId>primacy-simulation</artifactId>
-      <version>${project.version}</version>
-      <type>pom</type>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
       <groupId>dev.primacy</groupId>
       <artifactId>primacy-localcluster</artifactId>
       <version>${project.version}</version>

@@ -52,7 +52,7 @@
       </activation>
       <dependencies>
         <dependency>
-          <!-- Not used. It lets the modules go first that others wait for. The search then runs beside the tests of `chaos`. -->
+          <!-- Not used. It lets the modules go first that others wait for. The search then runs beside the failover tests. -->
           <groupId>dev.primacy</groupId>
           <artifactId>primacy-manager</artifactId>
           <version>${project.version}</version>

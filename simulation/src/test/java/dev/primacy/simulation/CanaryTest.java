@@ -12,6 +12,7 @@ import java.util.SortedSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>Two are noticed only because a cluster does not recover: without {@code host.cleanHistories}
  * and {@code manager.neverTakenCounts}, no data is lost.
  */
+@ExtendWith(LowestPriority.class)
 final class CanaryTest {
 
   private static final long SEEDS = 5000;

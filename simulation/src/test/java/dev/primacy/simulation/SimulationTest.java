@@ -3,11 +3,13 @@ package dev.primacy.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Searches for a seed that breaks an invariant. {@code -Dseeds=N} sets the number of seeds, and
  * {@code -Dseed=N} runs only one.
  */
+@ExtendWith(LowestPriority.class)
 final class SimulationTest {
 
   private static final long SEEDS = 5000;
