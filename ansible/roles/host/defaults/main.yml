@@ -9,6 +9,6 @@ primacy_tags: {}
 primacy_postgres: {}
 primacy_certificates: "{{ inventory_dir }}/primacy-tls"
 primacy_command: primacy
-primacy_patience: 300
+primacy_patience: 600
 primacy_plain_health: false
 primacy_virtual_ip: ""

@@ -52,9 +52,9 @@ argument_specs:
         type: str
         default: primacy
       primacy_patience:
-        description: How many seconds to wait until there is no problem, before and after each restart.
+        description: How many seconds to wait until there is no problem, before and after each restart, and for the copy of a new node.
         type: int
-        default: 300
+        default: 600
       primacy_plain_health:
         description: Whether port 8008 answers the health checks of load balancers without TLS. The metrics are then on port 8009.
         type: bool

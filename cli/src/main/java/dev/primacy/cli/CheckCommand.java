@@ -58,6 +58,7 @@ final class CheckCommand implements Callable<Integer> {
   private int waitSeconds;
 
   private final CommandContext shell;
+  private boolean hasSaidWhy;
 
   CheckCommand(CommandContext shell) {
     this.shell = shell;
@@ -85,13 +86,24 @@ final class CheckCommand implements Callable<Integer> {
   /** Returns nothing while there is a problem, or while no manager answers. */
   private Optional<CheckText> passedCheck() {
     try {
-      return Optional.of(check()).filter(text -> !text.hasProblems());
+      CheckText text = check();
+      text.problems().stream().findFirst().ifPresent(this::sayWhy);
+      return text.hasProblems() ? Optional.empty() : Optional.of(text);
     } catch (CommandFailure e) {
       if (e.exit() == Exit.USAGE || e.exit() == Exit.CONFIGURATION) {
         throw e; // waiting does not mend it
       }
+      sayWhy(String.valueOf(e.getMessage()));
       return Optional.empty();
     }
+  }
+
+  /** Only once, because the figures in a problem change with each check. */
+  private void sayWhy(String problem) {
+    if (!hasSaidWhy && !quiet) {
+      shell.say("waiting up to %d s: %s".formatted(waitSeconds, problem));
+    }
+    hasSaidWhy = true;
   }
 
   private CheckText check() {

@@ -47,6 +47,7 @@ final class CheckCommandTest extends CommandFixture {
   void printsTheProblemsOnceWhenTheWaitEnds() {
     assertThat(run("check", "--wait", "1")).isEqualTo(1);
     assertThat(out().lines()).isNotEmpty().doesNotHaveDuplicates();
+    assertThat(err()).containsOnlyOnce("waiting up to 1 s: ");
   }
 
   @Test
