@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -82,8 +83,22 @@ class AnsibleIT extends OnFreshHosts {
       String _ = shell("ssh root@pg3 '! pgrep postgres'");
       assertThat(shell("primacy status")).doesNotContain("pg3");
       String add = blocks.next();
+      // The same run also has to renew a certificate of pg1, and to change a setting of pg2.
+      String _ =
+          shell(
+              """
+              primacy cert issue agent orders/pg1 --host pg1 --days 50
+              scp primacy-tls/agent-orders.pg1.pem pg1:/etc/primacy/tls/
+              mkdir host_vars
+              echo 'primacy_parameters: {shared_buffers: 256MB, work_mem: 7MB}' >host_vars/pg2.yml
+              """);
       System.out.println(shell(add));
       awaitSteady();
+      String _ =
+          shell(
+              "ssh pg1 cat /etc/primacy/tls/agent-orders.pg1.pem | openssl x509 -noout -checkend "
+                  + Duration.ofDays(300).toSeconds());
+      assertThat(shell("ssh pg2 \"sudo -iu postgres psql -c 'show work_mem'\"")).contains("7MB");
       assertThat(shell("primacy status")).contains("pg3:5432", "pg3:7400");
       assertThat(shell(add)).as("a second run").matches(NOTHING_CHANGED);
       assertThat(shell(blocks.next())).contains("primacy_parameters");

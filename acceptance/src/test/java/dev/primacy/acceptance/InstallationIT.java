@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -38,7 +39,7 @@ class InstallationIT extends OnFreshHosts {
     String primary = awaitSteady();
     try (AcknowledgedWriter writer = startWriter(createDatabase(primary))) {
       String first = postmaster(primary);
-      upgrade(); // before the faults, which are meant for this build
+      upgrade(primary); // before the faults, which are meant for this build
       assertThat(postmaster(primary)).as("an upgrade restarts no PostgreSQL").isEqualTo(first);
       assertThat(awaitSteady()).as("an upgrade moves no primary").isEqualTo(primary);
 
@@ -157,9 +158,10 @@ class InstallationIT extends OnFreshHosts {
   }
 
   /** One host after the other, as docs/installation.md says. */
-  private static void upgrade() throws IOException, InterruptedException {
+  private static void upgrade(String primary) throws IOException, InterruptedException {
     usePackage(PACKAGE);
-    for (String name : DebianHosts.NAMES) {
+    for (String name :
+        DebianHosts.NAMES.stream().sorted(Comparator.comparing(primary::equals)).toList()) {
       System.out.println(
           shell(
               """
