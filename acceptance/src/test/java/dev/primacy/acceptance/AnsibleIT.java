@@ -98,7 +98,8 @@ class AnsibleIT extends OnFreshHosts {
           shell(
               "ssh pg1 cat /etc/primacy/tls/agent-orders.pg1.pem | openssl x509 -noout -checkend "
                   + Duration.ofDays(300).toSeconds());
-      assertThat(shell("ssh pg2 \"sudo -iu postgres psql -c 'show work_mem'\"")).contains("7MB");
+      assertThat(shell("ssh pg2 \"sudo -u postgres psql -h /run/postgresql -c 'show work_mem'\""))
+          .contains("7MB");
       assertThat(shell("primacy status")).contains("pg3:5432", "pg3:7400");
       assertThat(shell(add)).as("a second run").matches(NOTHING_CHANGED);
       assertThat(shell(blocks.next())).contains("primacy_parameters");
