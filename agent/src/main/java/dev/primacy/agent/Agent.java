@@ -100,7 +100,11 @@ public final class Agent implements AutoCloseable {
             inspected -> answer(link -> link.answer(inspected)));
     promises = AgentStateFile.open(postgres.stateDir(), settings.cluster(), settings.node());
     server =
-        new LocalPostgres(postgres, this::stir, took -> metrics.time(AgentMetric.COMMIT, took));
+        new LocalPostgres(
+            postgres,
+            this::stir,
+            settings.settings().acknowledge(),
+            took -> metrics.time(AgentMetric.COMMIT, took));
     InstrumentedLocalServer measured = new InstrumentedLocalServer(server, metrics);
     long instance = new SecureRandom().nextLong();
     LeaseFile file = new LeaseFile(postgres.stateDir());

@@ -23,6 +23,9 @@ import java.util.Optional;
  * complete list of the running transactions. While one of them has more than 64 savepoints, the
  * list is incomplete, and only the primary can send a newer one. So such a server has to follow its
  * primary, or become primary itself, before anybody can ask it.
+ *
+ * <p>The same holds for a standby that has replayed an exclusive lock on a system catalog, for
+ * example of {@code VACUUM FULL}. Sessions wait for the lock, and only later WAL releases it.
  */
 final class ClosedStandbyCheck {
 
@@ -39,6 +42,7 @@ final class ClosedStandbyCheck {
   private final IncarnationObservations notes;
   private final BackgroundTask examination = BackgroundTask.named("closed-standby");
   private long life;
+  private long lockedLife;
   private String progress = "";
 
   ClosedStandbyCheck(LocalInstance instance, IncarnationObservations notes) {
@@ -49,6 +53,33 @@ final class ClosedStandbyCheck {
   static final String EXPLANATION =
       "PostgreSQL accepts no connections yet: it still replays WAL, or waits until a transaction"
           + " with many savepoints has ended on the primary";
+
+  static final String LOCKED =
+      "PostgreSQL answers no session: a transaction of the primary has locked a system catalog, for"
+          + " example with VACUUM FULL";
+
+  /** Returns empty unless the server is a standby whose sessions wait for a lock. */
+  Optional<ObservedServer> findLocked(Postmaster running) throws IOException {
+    boolean locked = instance.directory().runsAsStandby() && running.hasWaitingLocalSession();
+    notes.locked(locked);
+    if (!locked) {
+      return Optional.empty();
+    }
+    Optional<Upstream> upstream = upstream(running);
+    if (upstream.isPresent()) {
+      return Optional.of(new ObservedServer.Unresponsive(LOCKED, upstream));
+    }
+    if (lockedLife != running.incarnation()) {
+      lockedLife = running.incarnation();
+      examination.postpone(Duration.ZERO);
+    }
+    Optional<Position> end = notes.closedEnd(running);
+    if (end.isEmpty()) {
+      examination.start(BEFORE_NEXT, () -> examine(running.incarnation()));
+      return Optional.of(new ObservedServer.Unresponsive(LOCKED));
+    }
+    return Optional.of(detached(end.get()));
+  }
 
   /** Returns empty if the server has just started, or is no standby. */
   Optional<ObservedServer> find(Postmaster running) throws IOException {

@@ -50,6 +50,7 @@ public final class IncarnationObservations {
   private @Nullable Settled settled;
   private @Nullable Deadline grace;
   private Optional<Closed> closed = Optional.empty();
+  private long lockedLife;
 
   /** Forgets everything if {@code current} is a new incarnation. Returns whether it is. */
   public boolean turnTo(long current) {
@@ -158,12 +159,17 @@ public final class IncarnationObservations {
     closed = Optional.of(new Closed(ofLife, end));
   }
 
+  /** Notes whether a lock keeps the agent out of a server that accepts connections. */
+  synchronized void locked(boolean isLocked) {
+    lockedLife = isLocked ? life : 0;
+  }
+
   /**
    * Returns where the WAL of a server ended when it started, if it is known to accept no sessions
    * since; otherwise empty.
    */
   public synchronized Optional<Position> closedEnd(Postmaster postmaster) {
-    return postmaster.acceptsSessions()
+    return postmaster.acceptsSessions() && lockedLife != postmaster.incarnation()
         ? Optional.empty()
         : closed.filter(c -> c.life() == postmaster.incarnation()).map(Closed::end);
   }

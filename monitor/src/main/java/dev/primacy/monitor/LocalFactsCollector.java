@@ -18,6 +18,7 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.Postmaster;
 import dev.primacy.postgres.ServerState;
+import dev.primacy.postgres.StandbyNote;
 import dev.primacy.postgres.TwinTimelines;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -36,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LocalFactsCollector implements AutoCloseable {
 
+  private static final String DIVERGED =
+      "PostgreSQL was started here without standby.signal, and wrote WAL that the primary does not"
+          + " have; these data no longer count, and the node is cloned as soon as a primary runs";
   private static final String NO_FILE_HANDLES = "Too many open files";
 
   private final LocalInstance instance;
@@ -76,6 +80,10 @@ public final class LocalFactsCollector implements AutoCloseable {
       ObservedServer server, boolean fsync, Optional<String> trouble, Optional<String> exemptions) {
     Seen(ObservedServer server) {
       this(server, false, Optional.empty(), Optional.empty());
+    }
+
+    static Seen closed(ObservedServer server, String why) {
+      return new Seen(server, true, Optional.of(why), Optional.empty());
     }
   }
 
@@ -157,7 +165,11 @@ public final class LocalFactsCollector implements AutoCloseable {
   }
 
   private LocalFacts withData(long systemId) throws IOException {
-    Seen seen = seeServer();
+    StandbyNote note = new StandbyNote(instance.directory());
+    Seen seen =
+        note.hasDiverged()
+            ? new Seen(new ObservedServer.Absent(), false, Optional.of(DIVERGED), Optional.empty())
+            : seeServer();
     return new LocalFacts(
         OptionalLong.of(systemId),
         instance.directory().token(),
@@ -187,19 +199,24 @@ public final class LocalFactsCollector implements AutoCloseable {
     if (!running.get().acceptsSessions()) {
       return closed
           .find(running.get())
-          .map(server ->
-              new Seen(server, true, Optional.of(ClosedStandbyCheck.EXPLANATION), Optional.empty()))
+          .map(server -> Seen.closed(server, ClosedStandbyCheck.EXPLANATION))
           .orElseGet(() -> new Seen(new ObservedServer.Unresponsive(running.get().status())));
     }
     try {
       ServerState state = instance.state();
+      notes.locked(false);
       ObservedServer server = state.inRecovery() ? standby(state) : primary(state);
       return new Seen(
           server, state.settings().fsync(), notes.trouble(state), state.settings().exemptions());
     } catch (SQLException e) {
-      return running.get().lives()
-          ? new Seen(new ObservedServer.Unresponsive(String.valueOf(e.getMessage())))
-          : seeServer();
+      if (!running.get().lives()) {
+        return seeServer();
+      }
+      return closed
+          .findLocked(running.get())
+          .map(server -> Seen.closed(server, ClosedStandbyCheck.LOCKED))
+          .orElseGet(
+              () -> new Seen(new ObservedServer.Unresponsive(String.valueOf(e.getMessage()))));
     }
   }
 

@@ -19,7 +19,7 @@ public final class WalEnd {
    * unknown after a restart, and it falls back to the start of a segment after the standby is
    * attached again.
    */
-  static Lsn received(ServerState state) {
+  public static Lsn received(ServerState state) {
     Lsn replayed = state.replayed();
     return state.received().filter(r -> r.isAfter(replayed)).orElse(replayed);
   }

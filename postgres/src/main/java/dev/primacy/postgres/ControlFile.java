@@ -20,6 +20,9 @@ import java.util.Optional;
 record ControlFile(long systemId, int state, Lsn checkpoint, int timeline) {
 
   private static final int SHUT_DOWN_AS_PRIMARY = 1;
+  private static final int SHUTTING_DOWN_AS_PRIMARY = 3;
+  private static final int IN_ARCHIVE_RECOVERY = 5;
+  private static final int IN_PRODUCTION = 6;
   private static final int STATE = 16;
   private static final int CHECKPOINT = 32;
   private static final int TIMELINE = 48;
@@ -40,6 +43,17 @@ record ControlFile(long systemId, int state, Lsn checkpoint, int timeline) {
         bytes.getInt(STATE),
         new Lsn(bytes.getLong(CHECKPOINT)),
         bytes.getInt(TIMELINE));
+  }
+
+  /** Whether the server has left recovery since its last start. */
+  boolean hasRunAsPrimary() {
+    return state == IN_PRODUCTION
+        || state == SHUTTING_DOWN_AS_PRIMARY
+        || state == SHUT_DOWN_AS_PRIMARY;
+  }
+
+  boolean isInArchiveRecovery() {
+    return state == IN_ARCHIVE_RECOVERY;
   }
 
   /**

@@ -35,7 +35,7 @@ public record DataDirectory(Path path) {
       return new Contents.Foreign(path + " is not a directory");
     }
     if (Files.exists(path.resolve("PG_VERSION")) && Files.exists(controlFile())) {
-      return new Contents.Data(ControlFile.read(controlFile()).systemId());
+      return new Contents.Data(control().systemId());
     }
     return isEmpty()
         ? new Contents.Nothing()
@@ -57,7 +57,16 @@ public record DataDirectory(Path path) {
 
   /** Returns the WAL end if this was a primary that was stopped cleanly. */
   public Optional<Position> cleanEnd() throws IOException {
-    return ControlFile.read(controlFile()).end(this);
+    return control().end(this);
+  }
+
+  /** Returns whether the running server is a standby. Needs no session. */
+  public boolean runsAsStandby() throws IOException {
+    return control().isInArchiveRecovery();
+  }
+
+  ControlFile control() throws IOException {
+    return ControlFile.read(controlFile());
   }
 
   private Path controlFile() {

@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.DurabilityRule;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -25,6 +26,7 @@ public final class OwnedSettings {
   private static final Duration INTERVAL = Duration.ofMillis(1);
   private static final int FIRST_WITH_SYNCFS = 14;
 
+  private static final int LAST_WITH_TRIGGER_FILE = 15;
   private static final String LOADED =
       "select current_setting('%s'), current_setting('%s'), current_setting('%s')"
           .formatted(STANDBY_NAMES, PRIMARY_CONNINFO, RESTORE_COMMAND);
@@ -52,6 +54,23 @@ public final class OwnedSettings {
     // The agent decides on a restart, not the postmaster. Crash recovery can make commits visible
     // that no other node has.
     settings.put("restart_after_crash", "off");
+    return settings;
+  }
+
+  /**
+   * Returns the settings for the command line: the constants, and nothing that ends recovery early.
+   * A recovery target that is left from a restore would keep a standby from its newest WAL. It is
+   * not cleared in the files, because then it would be cleared in every restored backup as well.
+   */
+  public static SortedMap<String, String> commandLine(
+      LocalServerSettings config, int majorVersion) {
+    SortedMap<String, String> settings = constants(config);
+    for (String kind : List.of("", "_lsn", "_name", "_time", "_xid")) {
+      settings.put("recovery_target" + kind, "");
+    }
+    if (majorVersion <= LAST_WITH_TRIGGER_FILE) {
+      settings.put("promote_trigger_file", "");
+    }
     return settings;
   }
 

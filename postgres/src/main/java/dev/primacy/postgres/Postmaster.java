@@ -101,6 +101,13 @@ public record Postmaster(
         .orElse("");
   }
 
+  /** Returns whether a session on the local socket waits for a lock, as its title says. */
+  public boolean hasWaitingLocalSession() throws IOException {
+    return children().stream()
+        .map(child -> RunningProcesses.title(child.pid()).strip())
+        .anyMatch(title -> title.contains(" [local] ") && title.endsWith(" waiting"));
+  }
+
   /**
    * Returns the WAL receiver processes, including one that is still connecting and is in no view.
    */

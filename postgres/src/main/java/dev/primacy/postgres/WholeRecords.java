@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /**
@@ -30,6 +31,7 @@ public final class WholeRecords {
   private static final int ALIGNMENT = 8;
 
   private static final int PAGE_FLAGS = 2;
+  private static final int PAGE_ADDRESS = 8;
   private static final int PAGE_REMAINING = 16;
   private static final int BEGINS_INSIDE_A_RECORD = 1;
 
@@ -179,7 +181,7 @@ public final class WholeRecords {
     }
     long previous = header.get().getLong(RECORD_PREVIOUS);
     return previous > 0 && previous < end.value() && endsAt(timeline, previous, end.value())
-        ? record(timeline, start, header.get().getInt(0)).filter(WholeRecords::isIntact)
+        ? record(timeline, start, header.get().getInt(0))
         : Optional.empty();
   }
 
@@ -207,30 +209,65 @@ public final class WholeRecords {
     return its.isPresent() && behind(timeline, start, its.getAsLong()) == end;
   }
 
-  /** Returns a record without the page headers inside it. */
+  /** Returns a record without the page headers inside it; empty if it is damaged. */
   private Optional<byte[]> record(int timeline, long start, int length) throws IOException {
     if (length < RECORD_HEADER || length > LONGEST_READ) {
       return Optional.empty();
     }
     ByteBuffer record = ByteBuffer.allocate(length);
-    for (long from = start; record.hasRemaining(); from += headerOf(from)) {
-      int piece = (int) Math.min(PAGE - from % PAGE, record.remaining());
-      Optional<ByteBuffer> bytes = read(timeline, from, piece);
-      if (bytes.isEmpty()) {
-        return Optional.empty();
-      }
-      record.put(bytes.get());
-      from += piece;
-    }
-    return Optional.of(record.array());
+    return isIntact(timeline, start, length, record::put)
+        ? Optional.of(record.array())
+        : Optional.empty();
   }
 
-  private static boolean isIntact(byte[] record) {
+  /**
+   * Reads all records between two positions, and returns the end of the last one before the first
+   * that is damaged or missing; {@code upTo} if there is no such record.
+   *
+   * @param from the end of a record
+   * @param upTo the end of a later record
+   * @param deadline after it, no further record is read
+   */
+  public Lsn intactUpTo(int timeline, Lsn from, Lsn upTo, Deadline deadline) throws IOException {
+    long end = from.value();
+    while (end < upTo.value() && !deadline.hasPassed()) {
+      long start = startAfter(end);
+      int length = read(timeline, start, Integer.BYTES).map(b -> b.getInt(0)).orElse(0);
+      if (length < RECORD_HEADER || !isIntact(timeline, start, length, _ -> {})) {
+        break;
+      }
+      end = behind(timeline, start, endOf(start, length, segmentBytes));
+    }
+    return new Lsn(end);
+  }
+
+  /**
+   * Checks a record's checksum, and that each of its pages names its own position. A reused file
+   * holds intact records from another position.
+   *
+   * @param pieces receives the record's bytes, without page headers
+   */
+  private boolean isIntact(int timeline, long start, int length, Consumer<ByteBuffer> pieces)
+      throws IOException {
+    ByteBuffer header = ByteBuffer.allocate(RECORD_HEADER).order(ByteOrder.nativeOrder());
     CRC32C sum = new CRC32C();
-    sum.update(record, RECORD_HEADER, record.length - RECORD_HEADER);
-    sum.update(record, 0, RECORD_SUM);
-    return (int) sum.getValue()
-        == ByteBuffer.wrap(record).order(ByteOrder.nativeOrder()).getInt(RECORD_SUM);
+    int left = length;
+    for (long from = start; left > 0; from += headerOf(from)) {
+      long page = from / PAGE * PAGE;
+      int size = (int) Math.min(page + PAGE - from, left);
+      Optional<ByteBuffer> piece = read(timeline, from, size);
+      if (piece.isEmpty() || last.bytes().getLong(PAGE_ADDRESS) != page) {
+        return false;
+      }
+      pieces.accept(piece.get().duplicate());
+      int ofHeader = Math.min(header.remaining(), size);
+      header.put(piece.get().slice(0, ofHeader));
+      sum.update(piece.get().position(ofHeader));
+      left -= size;
+      from += size;
+    }
+    sum.update(header.array(), 0, RECORD_SUM);
+    return (int) sum.getValue() == header.getInt(RECORD_SUM);
   }
 
   /** Returns one byte of a record's header, which may continue after the next page header. */
@@ -275,7 +312,7 @@ public final class WholeRecords {
 
   /** Reads a page and the first bytes of the next one, as far as they exist. */
   private ByteBuffer load(int timeline, long at) throws IOException {
-    ByteBuffer bytes = ByteBuffer.allocate(PAGE + RECORD_HEADER);
+    ByteBuffer bytes = ByteBuffer.allocate(PAGE + RECORD_HEADER).order(ByteOrder.nativeOrder());
     // Files from before a fork have the number of an earlier timeline.
     for (int number = timeline; number > 0; number--) {
       Path file = wal.resolve(name(number, at / segmentBytes));

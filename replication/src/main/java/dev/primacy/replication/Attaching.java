@@ -16,6 +16,7 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.Postmaster;
 import dev.primacy.postgres.ServerState;
+import dev.primacy.postgres.StandbyNote;
 import dev.primacy.postgres.TwinTimelines;
 import dev.primacy.postgres.WalEndAtFollow;
 import java.io.IOException;
@@ -79,6 +80,7 @@ final class Attaching {
       return forget(files, deadline);
     }
     instance.directory().writeToken(order.token());
+    new StandbyNote(instance.directory()).put();
     Optional<Position> held = WalEnd.at(instance.directory(), state.replayed(), state);
     if (held.isPresent()) {
       new WalEndAtFollow(instance.directory()).note(held.get());
@@ -119,6 +121,7 @@ final class Attaching {
   private EffectOutcome withoutSession(
       Attach order, Address upstream, Postmaster postmaster, Position end) throws IOException {
     instance.directory().writeToken(order.token());
+    new StandbyNote(instance.directory()).put();
     new WalEndAtFollow(instance.directory()).note(end);
     new OwnedSettings(instance).write(settings(conninfo(order, upstream)));
     return EffectOutcome.doneIf(postmaster.signal(Libc.SIGHUP), "the server has ended");

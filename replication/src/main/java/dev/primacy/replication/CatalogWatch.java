@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices when somebody drops or changes the databases or the role that Primacy needs, and makes
+ * Notices when somebody drops or changes the databases or the roles that Primacy needs, and makes
  * them again. Otherwise the loss would show only at the next failover, and prevent it.
  *
  * <p>Only a primary can do that. It uses its own thread and session, because {@code CREATE
@@ -40,6 +40,8 @@ final class CatalogWatch implements AutoCloseable {
           'pg_read_binary_file(text, bigint, bigint, boolean)', 'execute')), false)
       from pg_roles r where rolname =\
       """;
+  private static final String MAY_LOG_IN =
+      "select rolcanlogin from pg_authid where rolname = session_user";
   private static final String NEWEST = "select coalesce(max(epoch), 0) from primacy.epoch";
   private static final String OPEN =
       "select count(*) from pg_database where datallowconn and datname = ";
@@ -83,6 +85,7 @@ final class CatalogWatch implements AutoCloseable {
   private void check(long ofLife) {
     try {
       SuperuserSession open = open();
+      restoreLogin(open);
       Optional<String> found = role.keep(open);
       restore(open, ofLife);
       trouble = found;
@@ -123,6 +126,14 @@ final class CatalogWatch implements AutoCloseable {
     opened.answerAnyTime();
     session = opened;
     return opened;
+  }
+
+  /** Only a session from before the change can undo it: no new one would be let in. */
+  private void restoreLogin(SuperuserSession open) throws SQLException {
+    if (!open.one(MAY_LOG_IN, row -> row.getBoolean(1))) {
+      open.execute("alter role session_user login");
+      LOG.warn("the agent could not log in as {}: the role was restored", config.admin().user());
+    }
   }
 
   private void create(SuperuserSession from, String database) throws SQLException {

@@ -21,7 +21,7 @@ import java.util.Optional;
 /**
  * Promotes a standby that lets nobody in. It happens after a loss of power on all hosts, if a
  * transaction with many savepoints was running: then no node accepts a connection before one of
- * them is primary.
+ * them is primary. It also happens if the primary fails while it has locked a system catalog.
  *
  * <p>The server keeps the rule that nobody can satisfy until it is primary. So it acknowledges no
  * commit before the agent has loaded the ordered rule over a connection, and has proven it.
@@ -59,6 +59,14 @@ final class ClosedStandbyPromotion {
     return !said.equals(List.of("off"));
   }
 
+  private boolean answers() throws IOException {
+    try {
+      return !instance.state().inRecovery();
+    } catch (SQLException e) {
+      return false; // after a session that waited in vain, the agent opens none for a second
+    }
+  }
+
   /** Does what {@code pg_ctl promote} does, until the server accepts connections as a primary. */
   private EffectOutcome promote() throws SQLException, IOException {
     ServerLogExcerpt log = ServerLogExcerpt.begin(instance.config());
@@ -70,8 +78,11 @@ final class ClosedStandbyPromotion {
                 INTERVAL,
                 () -> {
                   Optional<Postmaster> running = instance.postmaster();
-                  if (running.isEmpty() || running.get().acceptsSessions()) {
+                  if (running.isEmpty()) {
                     return true;
+                  }
+                  if (running.get().acceptsSessions() && !instance.directory().runsAsStandby()) {
+                    return answers();
                   }
                   instance.directory().requestPromotion();
                   running.get().signal(Libc.SIGUSR1);

@@ -7,6 +7,7 @@ import dev.primacy.postgres.EditedFiles;
 import dev.primacy.postgres.HostOwnedFiles;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.StandbyNote;
 import dev.primacy.postgres.WalEndAtFollow;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -35,6 +36,7 @@ record CopiedDataDirectory(DataDirectory directory) {
             .text());
     directory.endBootstrap();
     new WalEndAtFollow(directory).forget();
+    new StandbyNote(directory).put();
     new HostOwnedFiles(config).put(directory.path(), edited);
     new HistoryFetch(config, source).into(directory.history());
     directory.writeToken(token);

@@ -1,6 +1,5 @@
 package dev.primacy.replication;
 
-import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.node.LocalEffect;
@@ -33,13 +32,11 @@ import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.LocalServerSettings;
-import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.Postmaster;
 import dev.primacy.postgres.ServerStateLock;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -65,7 +62,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private final OwnedSettingsWatch settings;
   private final HangingShutdown shutdown = new HangingShutdown();
   private final WalRetention retention;
-  private final PausedReplay pausedReplay;
+  private final BlockedReplay blockedReplay;
   private final SplitRecord splitRecord;
   private final HostSettingsWatch hostSettings;
   private final CatalogWatch catalog;
@@ -82,25 +79,22 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    *
    * @param onServerEnd called within milliseconds after the end of the postmaster that the last
    *     look found, from a separate thread
-   */
-  public LocalPostgres(LocalServerSettings config, Runnable onServerEnd) {
-    this(config, onServerEnd, _ -> {});
-  }
-
-  /**
-   * Like the other constructor, but also reports how fast the disk is.
-   *
+   * @param acknowledges whether the node may be a synchronous standby
    * @param committed receives the duration of each probe commit on a primary, from a separate
    *     thread
    */
   public LocalPostgres(
-      LocalServerSettings config, Runnable onServerEnd, Consumer<Duration> committed) {
-    this(config, onServerEnd, committed, new HostNames());
+      LocalServerSettings config,
+      Runnable onServerEnd,
+      boolean acknowledges,
+      Consumer<Duration> committed) {
+    this(config, onServerEnd, acknowledges, committed, new HostNames());
   }
 
   LocalPostgres(
       LocalServerSettings config,
       Runnable onServerEnd,
+      boolean acknowledges,
       Consumer<Duration> committed,
       HostNames names) {
     this.config = config;
@@ -115,7 +109,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     this.hostSettings = new HostSettingsWatch(instance, changedBack);
     this.catalog = new CatalogWatch(config, marker);
     this.retention = new WalRetention(instance);
-    this.pausedReplay = new PausedReplay(instance);
+    this.blockedReplay = new BlockedReplay(instance, acknowledges);
     this.splitRecord = new SplitRecord(instance);
     this.login = new UpstreamLogin(config);
     this.ipAddress = new UpstreamIpAddress(instance, names);
@@ -150,13 +144,13 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       Optional<String> found = Optional.empty();
       LocalFacts known = hostSettings.withKnown(facts);
       switch (facts.server()) {
-        case ObservedServer.Down _ -> keepStandby();
+        case ObservedServer.Down _ -> settings.keepDown();
         case ObservedServer.Standby _ when closedEnd().isPresent() -> {}
         case ObservedServer.Standby standby -> {
           cloneSlots.keepOn(standby.end().lsn());
           settings.keep(standby);
           retention.end();
-          pausedReplay.keepOn(standby);
+          blockedReplay.keepOn(standby);
           ipAddress.keepOn();
           splitRecord.keepOn(standby);
           found = login.keepOn(standby.upstream());
@@ -170,7 +164,8 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
           known = hostSettings.keep(facts);
         }
         case ObservedServer.Unresponsive _ -> instance.postmaster().ifPresent(shutdown::keepOn);
-        case ObservedServer.Absent _, ObservedServer.Unusable _ -> {}
+        case ObservedServer.Absent _ -> stopVoidServer();
+        case ObservedServer.Unusable _ -> {}
       }
       return known.trouble().isPresent() ? known : found.map(known::withTrouble).orElse(known);
     } catch (IOException | SQLException e) {
@@ -179,15 +174,11 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     }
   }
 
-  /**
-   * Ensures that the next start is a start as a standby, even by hand. PostgreSQL removes the
-   * signal file during a promotion. If the promotion was interrupted then, the next start would
-   * continue on the old timeline. The sentinel rule ensures that after a promotion by hand no
-   * commit is acknowledged.
-   */
-  private void keepStandby() throws IOException {
-    instance.directory().putStandbySignal();
-    new OwnedSettings(instance).write(Map.of(OwnedSettings.STANDBY_NAMES, DurabilityRule.SENTINEL));
+  /** Stops a server whose data no longer count. No order would, because it is reported absent. */
+  private void stopVoidServer() throws IOException, SQLException {
+    if (!instance.hasEnded()) {
+      EffectOutcome _ = new Stopping(instance).run(Deadline.in(config.times().effect()));
+    }
   }
 
   /**

@@ -65,6 +65,17 @@ final class OwnedSettingsWatch {
     checked = now; // not the current time: the file may have changed since
   }
 
+  /**
+   * Ensures that the next start is a start as a standby, even by hand. PostgreSQL removes the
+   * signal file during a promotion. If the promotion was interrupted then, the next start would
+   * continue on the old timeline. The sentinel rule ensures that after a promotion by hand no
+   * commit is acknowledged.
+   */
+  void keepDown() throws IOException {
+    instance.directory().putStandbySignal();
+    new OwnedSettings(instance).write(Map.of(OwnedSettings.STANDBY_NAMES, DurabilityRule.SENTINEL));
+  }
+
   private FileTime lastChange() throws IOException {
     Path file = instance.directory().autoConfFile();
     return Files.exists(file) ? Files.getLastModifiedTime(file) : FileTime.fromMillis(0);

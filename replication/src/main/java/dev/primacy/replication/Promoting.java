@@ -1,6 +1,7 @@
 package dev.primacy.replication;
 
 import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.Timeline;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.fencing.Stopping;
@@ -15,11 +16,12 @@ import dev.primacy.postgres.Postmaster;
 import dev.primacy.postgres.ReplayBlockReason;
 import dev.primacy.postgres.ServerState;
 import dev.primacy.postgres.ServerStateLock;
+import dev.primacy.postgres.StandbyNote;
 import dev.primacy.postgres.SuperuserSession;
+import dev.primacy.postgres.WholeRecords;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -34,21 +36,6 @@ final class Promoting {
   // A standby that has just lost its upstream sleeps before it notices the promotion. A reload
   // wakes it.
   private static final Duration NUDGE = Duration.ofMillis(20);
-
-  // Finds the sessions that block replay. A snapshot blocks a cleanup, and a lock blocks another
-  // lock. PostgreSQL does not show which session pins a page, so every active one counts.
-  private static final String READERS_IN_THE_WAY =
-      """
-      select pg_terminate_backend(r.pid) from pg_stat_activity s join pg_stat_activity r
-          on r.backend_type = 'client backend' and r.application_name <> 'primacy'
-      where s.backend_type = 'startup'
-        and (s.wait_event like 'RecoveryConflict%' and r.backend_xmin is not null
-          or s.wait_event_type = 'BufferPin' and r.state <> 'idle'
-          or s.wait_event_type = 'Lock' and exists (
-            select from pg_locks w join pg_locks h
-                on (h.locktype, h.database, h.relation) = (w.locktype, w.database, w.relation)
-            where w.pid = s.pid and not w.granted and h.granted and h.pid = r.pid))
-      """;
 
   private final LocalInstance instance;
 
@@ -71,13 +58,49 @@ final class Promoting {
     // hand after that, it begins the ordered timeline. The commits that the rule acknowledges there
     // then count.
     EffectOutcome promoted =
-        prepare(order.timeline(), written(state), state.settings().archiving())
+        checkUnreplayedWal(state)
+            .then(() -> prepare(order.timeline(), written(state), state.settings().archiving()))
             .then(() ->
                 new OwnedSettings(instance)
                     .put(
                         Map.of(OwnedSettings.STANDBY_NAMES, order.rule().standbyNames()), deadline))
             .then(() -> promote(deadline));
     return promoted.then(() -> settle(order.timeline()));
+  }
+
+  /**
+   * Reads the WAL that the server has received but not replayed. PostgreSQL would take a damaged or
+   * missing record for the end of its WAL, and become primary without the commits behind it.
+   */
+  private EffectOutcome checkUnreplayedWal(ServerState state) throws SQLException, IOException {
+    Optional<Position> end = WalEnd.at(instance.directory(), WalEnd.received(state), state);
+    if (end.isEmpty()) {
+      return EffectOutcome.failed("no WAL file contains the end of its WAL");
+    }
+    int timeline = end.get().timeline().number();
+    Lsn upTo = end.get().lsn();
+    WholeRecords records =
+        new WholeRecords(instance.directory().wal(), state.settings().segmentBytes());
+    Deadline deadline = instance.turn().deadline(instance.config().times().copy());
+    Lsn replayed = state.replayed();
+    while (replayed.isBefore(upTo)) {
+      Lsn from = replayed;
+      Lsn intact = instance.turn().aside(() -> records.intactUpTo(timeline, from, upTo, deadline));
+      if (deadline.hasPassed()) {
+        return EffectOutcome.failed("a newer order cancelled the promotion");
+      }
+      if (!intact.isBefore(upTo)) {
+        break;
+      }
+      // PostgreSQL may have replayed that WAL meanwhile, and removed its file.
+      replayed = instance.state().replayed();
+      if (!replayed.isAfter(intact)) {
+        return EffectOutcome.failed(
+            "it has received WAL up to %s, but the WAL after %s is damaged or missing in %s; check that disk"
+                .formatted(upTo, intact, instance.directory().wal()));
+      }
+    }
+    return EffectOutcome.DONE;
   }
 
   private int written(ServerState state) throws IOException {
@@ -102,6 +125,7 @@ final class Promoting {
       return EffectOutcome.failed("the server is already on timeline " + own);
     }
     history.prepare(written, wanted, archived);
+    new StandbyNote(instance.directory()).delete();
     return EffectOutcome.DONE;
   }
 
@@ -139,7 +163,7 @@ final class Promoting {
         replayed = state.replayed();
         end = turn.deadline(instance.config().times().promote());
       } else if (state.heldUp().filter(ReplayBlockReason.IN_CONFLICT::equals).isPresent()) {
-        endReadersInTheWay(session);
+        BlockedReplay.endReaders(session); // a promotion ends only pauses and delays by itself
       }
       if (end.hasPassed()) {
         return EffectOutcome.failed(
@@ -152,16 +176,6 @@ final class Promoting {
       }
     }
     return EffectOutcome.DONE;
-  }
-
-  /**
-   * Terminates the sessions that block replay. A promotion ignores pauses and delays, but it waits
-   * for readers as long as {@code max_standby_streaming_delay} allows, perhaps forever. A new value
-   * would not be read meanwhile. Readers can repeat their queries, but no client can write before
-   * the promotion ends.
-   */
-  private static void endReadersInTheWay(SuperuserSession session) throws SQLException {
-    List<Boolean> _ = session.query(READERS_IN_THE_WAY, row -> row.getBoolean(1));
   }
 
   private static boolean isInRecovery(SuperuserSession session) throws SQLException {

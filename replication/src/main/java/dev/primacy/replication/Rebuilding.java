@@ -12,6 +12,7 @@ import dev.primacy.postgres.Deadline;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.Libc;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.StandbyNote;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -73,7 +74,8 @@ final class Rebuilding {
 
   private boolean isDone(long token) throws IOException {
     return instance.directory().contents() instanceof DataDirectory.Contents.Data
-        && instance.directory().token().equals(OptionalLong.of(token));
+        && instance.directory().token().equals(OptionalLong.of(token))
+        && !new StandbyNote(instance.directory()).hasDiverged();
   }
 
   private EffectOutcome makeWay(Cloning cloning) throws IOException, SQLException {

@@ -187,14 +187,15 @@ final class Starting {
         : awaitReady(deadline);
   }
 
-  private static List<String> command(
-      LocalServerSettings config, SortedMap<String, String> raised) {
+  private static List<String> command(LocalServerSettings config, SortedMap<String, String> raised)
+      throws IOException {
     // In a new session, neither a signal to the agent's process group nor the agent's end reaches
     // the server.
     List<String> command = new ArrayList<>(List.of("setsid"));
     command.add(config.program("postgres").toString());
     command.addAll(List.of("-D", config.dataDir().toString()));
-    SortedMap<String, String> settings = OwnedSettings.constants(config);
+    SortedMap<String, String> settings =
+        OwnedSettings.commandLine(config, config.directory().majorVersion());
     settings.putAll(raised);
     settings.forEach((name, value) -> command.addAll(List.of("-c", name + "=" + value)));
     if (!config.configFileIsInside()) {

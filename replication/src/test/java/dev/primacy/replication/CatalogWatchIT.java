@@ -54,7 +54,7 @@ class CatalogWatchIT {
   @Test
   void aReplicationPasswordThatSomebodyChangedIsSetBack() throws Exception {
     awaitPassword(primary, "pass:replication");
-    execute("alter role " + ROLE + " password 'of-elsewhere'");
+    primary.execute("alter role " + ROLE + " password 'of-elsewhere'");
     awaitPassword(primary, "pass:replication");
     standbyLogsInAgain();
   }
@@ -78,8 +78,21 @@ class CatalogWatchIT {
             "connection limit 0",
             "valid until '2001-01-01'",
             "password null")) {
-      execute("alter role " + ROLE + " " + change);
+      primary.execute("alter role " + ROLE + " " + change);
       standbyLogsInAgain();
+    }
+  }
+
+  @Test
+  void aSuperuserThatCannotLogInAnyMoreIsRestored() throws Exception {
+    String watching =
+        "select count(*) from pg_stat_activity where datname = 'primacy' and query like '%primacy.epoch'";
+    TestCluster.await().until(() -> primary.isPrimary() && !primary.sql(watching).equals("0"));
+    try (SuperuserSession open = primary.session()) {
+      open.execute("alter role session_user nologin");
+      String mayLogIn = "select rolcanlogin from pg_roles where rolname = session_user";
+      TestCluster.await()
+          .until(() -> primary.isPrimary() && open.one(mayLogIn, row -> row.getBoolean(1)));
     }
   }
 
@@ -113,7 +126,7 @@ class CatalogWatchIT {
 
   @Test
   void aNewPrimaryInWhichNobodyCanLogInGetsThePasswordOfItsFile() throws Exception {
-    execute("alter role " + ROLE + " password 'of-elsewhere'");
+    primary.execute("alter role " + ROLE + " password 'of-elsewhere'");
     TestCluster.await().until(() -> !ScramSecret.fits(standby.sql(HASH), "pass:replication"));
     standby.does(new Detach());
     standby.does(new Promote(NINTH, 13, DurabilityRule.NONE_REQUIRED));
@@ -192,7 +205,7 @@ class CatalogWatchIT {
         "select coalesce(max(pid), 0) from pg_stat_replication"
             + " where application_name <> 'primacy' and state = 'streaming'";
     String before = primary.sql(senders);
-    execute("select pg_terminate_backend(" + before + ")");
+    primary.execute("select pg_terminate_backend(" + before + ")");
     TestCluster.await()
         .until(() -> {
           ObservedServer _ = standby.facts().server();
@@ -229,11 +242,5 @@ class CatalogWatchIT {
         now.roles(),
         now.initdb(),
         now.times());
-  }
-
-  private void execute(String statement) throws SQLException {
-    try (SuperuserSession session = primary.session()) {
-      session.execute(statement);
-    }
   }
 }

@@ -3,11 +3,13 @@ package dev.primacy.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.DurabilityRule;
+import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Timeline;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.ObservedServer.Down;
 import dev.primacy.core.node.ObservedServer.Standby;
 import dev.primacy.core.node.ObservedServer.Unresponsive;
@@ -15,12 +17,13 @@ import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.postgres.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Tests a standby that PostgreSQL keeps closed after a restart. */
+/** Tests a standby that PostgreSQL keeps closed, after a restart or because of a lock. */
 @ExtendWith(OrdinaryUser.class)
 class ClosedStandbyIT {
 
@@ -87,6 +90,38 @@ class ClosedStandbyIT {
     b.does(new LoadRule(18, DurabilityRule.NONE_REQUIRED));
     assertThat(b.primary().hasLoaded(18)).isTrue();
     assertThat(b.sql("select count(*) from public.s")).isEqualTo("0");
+  }
+
+  /** As if the primary had failed during {@code VACUUM FULL}. Nobody can log in meanwhile. */
+  @Test
+  void standbysWithALockedCatalogBecomePrimaryAndFollow() throws Exception {
+    TestServer c = cluster.standby("c", a, 102);
+    try (SuperuserSession open = a.session()) {
+      open.execute("begin");
+      open.execute("lock table pg_authid");
+      open.execute("select pg_switch_wal()"); // sends the lock to the standbys
+      for (TestServer standby : List.of(b, c)) {
+        TestCluster.await()
+            .until(() -> standby.facts().server() instanceof Unresponsive s && s.isClosedStandby());
+      }
+      a.kill();
+    }
+    for (TestServer standby : List.of(b, c)) {
+      standby.does(new Stop());
+      standby.does(new StartDetached());
+    }
+    for (TestServer standby : List.of(b, c)) {
+      TestCluster.await()
+          .until(
+              () -> standby.facts().server() instanceof Standby s && s.replayed().equals(Lsn.ZERO));
+    }
+    assertThat(b.standby().end()).isEqualTo(c.standby().end());
+
+    Timeline wanted = new Timeline(3, 17);
+    b.does(new Promote(wanted, 18, DurabilityRule.NONE_REQUIRED));
+    assertThat(b.primary().lineage().current()).isEqualTo(wanted);
+    c.does(new Attach(new Upstream(b.address(), c.admission(103).applicationName()), 103));
+    TestCluster.await().until(() -> c.facts().server() instanceof Standby s && s.receiving());
   }
 
   private SuperuserSession openTransaction() throws SQLException {

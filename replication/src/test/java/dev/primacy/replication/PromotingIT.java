@@ -180,9 +180,10 @@ class PromotingIT {
   @Test
   void eachPromotionAddsOneBranchToTheHistory() throws Exception {
     TestServer c = cluster.standby("c", a, 12);
+    c.does(new Detach());
+    TestCluster.await().until(() -> !b.standby().end().lsn().isBefore(c.standby().end().lsn()));
     b.does(new Detach());
     b.does(new Promote(new Timeline(3, 4711), cluster.number(), DurabilityRule.NONE_REQUIRED));
-    c.does(new Detach());
     TestCluster.attach(c, b, 13);
     TestCluster.await().until(() -> c.standby().end().timeline().number() == 3);
     c.does(new Detach());

@@ -62,6 +62,8 @@ final class TestCluster implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(root)));
         TestServer server = new TestServer(root, "template", false);
         server.does(new CreateDatabaseCluster(TEMPLATE_TOKEN));
+        // PostgreSQL 18 is at the end of a file now, where a stop of a standby may split a record.
+        server.sql("select pg_switch_wal()");
         server.stopCleanly();
         server.local.close();
         return server.config.dataDir();

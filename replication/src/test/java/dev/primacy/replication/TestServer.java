@@ -41,7 +41,7 @@ final class TestServer implements AutoCloseable {
   TestServer(Path root, String name, boolean apart) throws IOException {
     this.node = new NodeId(name);
     this.config = config(root, name, apart);
-    this.local = new LocalPostgres(config, ends::incrementAndGet);
+    this.local = new LocalPostgres(config, ends::incrementAndGet, true, _ -> {});
   }
 
   private static LocalServerSettings config(Path root, String name, boolean apart)
@@ -145,7 +145,7 @@ final class TestServer implements AutoCloseable {
   /** Restarts the agent with another configuration of the same server. */
   void restartAgent(LocalServerSettings changed) {
     local.close();
-    local = new LocalPostgres(changed, ends::incrementAndGet);
+    local = new LocalPostgres(changed, ends::incrementAndGet, true, _ -> {});
   }
 
   int postmaster() throws IOException {
@@ -159,6 +159,14 @@ final class TestServer implements AutoCloseable {
   String sql(String query) throws SQLException {
     try (SuperuserSession session = session()) {
       return session.one(query, row -> String.valueOf(row.getString(1)));
+    }
+  }
+
+  void execute(String... statements) throws SQLException {
+    try (SuperuserSession session = session()) {
+      for (String statement : statements) {
+        session.execute(statement);
+      }
     }
   }
 

@@ -21,7 +21,8 @@ class UpstreamIpAddressIT {
       TestServer standby = cluster.detached("b");
       standby.local.close();
       standby.local =
-          new LocalPostgres(standby.config, () -> {}, _ -> {}, new HostNames(_ -> Optional.of(ip)));
+          new LocalPostgres(
+              standby.config, () -> {}, true, _ -> {}, new HostNames(_ -> Optional.of(ip)));
       ObservedServer.Upstream upstream =
           new ObservedServer.Upstream("a.invalid:" + primary.config.listen().port(), "b_11");
 

@@ -68,6 +68,7 @@ record FailoverCandidate(
       ClusterView view, AgentReport report, boolean frozen) {
     return report.server() instanceof ObservedServer.Standby s
             && (!frozen || (s.isDetached() && s.settled()))
+            && view.state().reigns().stream().noneMatch(reign -> beganTooEarly(reign, s))
         ? Optional.of(
             new FailoverCandidate(
                 report.node(),
@@ -80,6 +81,15 @@ record FailoverCandidate(
                 report.facts().fsync(),
                 false))
         : Optional.empty();
+  }
+
+  /**
+   * Whether the standby is on the reign's timeline, but lacks WAL from before it: the promotion
+   * ended at a damaged record. It would outrank nodes that hold more acknowledged commits.
+   */
+  private static boolean beganTooEarly(Reign reign, ObservedServer.Standby standby) {
+    return standby.lineage().entered(standby.end(), reign.timeline())
+        && !standby.lineage().contains(reign.start());
   }
 
   private static Position common(List<Reign> reigns, Lineage lineage, Position end) {

@@ -336,7 +336,10 @@ public final class NodeController {
             || (memory.goal() instanceof Goal.Rebuild goal && memory.rebuilt() < goal.order());
     return StepContext.hasData(facts)
         ? !memory.owns(facts.token().orElse(0))
-        : facts.server() instanceof Absent && memory.token() != 0 && !beingMade;
+        : facts.server() instanceof Absent
+            && facts.token().isEmpty() // otherwise the data are there, but void
+            && memory.token() != 0
+            && !beingMade;
   }
 
   private Incarnation incarnation(LocalFacts facts) {

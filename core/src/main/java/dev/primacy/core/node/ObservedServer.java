@@ -29,7 +29,7 @@ public sealed interface ObservedServer {
    *
    * <p>A new cluster whose creation was interrupted counts as absent, too. {@link
    * LocalEffect.CreateDatabaseCluster} can complete it, and {@link LocalEffect.Clone} can replace
-   * it.
+   * it. So do the data of a standby that has written WAL of its own on its primary's timeline.
    */
   record Absent() implements ObservedServer {}
 

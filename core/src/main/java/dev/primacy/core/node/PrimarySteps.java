@@ -52,7 +52,7 @@ final class PrimarySteps {
                 || now.aboutToPromote().equals(goal.epoch())
                 || !now.rules().promoteOncePerEpoch());
     return switch (now.server()) {
-      case Primary p when p.lineage().current().equals(goal.timeline()) -> serve(goal, p, now);
+      case Primary p when isAsChosen(p, goal) -> serve(goal, p, now);
       case Primary _ -> new Do(new Stop());
       case Standby s when mayPromote -> promote(goal, s, now);
       case Standby _
@@ -63,10 +63,18 @@ final class PrimarySteps {
       case Down(boolean attached, _) when attached -> new Do(new Stop());
       case Down _ when mayPromote -> new Do(new StartDetached());
       case Down _ -> new Rest(Why.NOT_PRIMARY_ANY_MORE);
+      // It has closed since the choice. Only a start shows where its WAL ends.
+      case Unresponsive server when server.isClosedStandby() -> new Do(new Stop());
       case Unresponsive _ -> new Rest(Why.NO_ANSWER);
       case Absent _ -> new Rest(Why.NO_DATA);
       case Unusable _ -> new Rest(Why.UNUSABLE_DATA);
     };
+  }
+
+  /** PostgreSQL ends recovery at the first damaged record, even before the chosen position. */
+  private static boolean isAsChosen(Primary primary, Goal.BePrimary goal) {
+    return primary.lineage().current().equals(goal.timeline())
+        && primary.lineage().contains(goal.from());
   }
 
   /**

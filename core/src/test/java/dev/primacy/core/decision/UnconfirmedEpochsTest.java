@@ -58,6 +58,14 @@ final class UnconfirmedEpochsTest {
             "c promoted: Earlier 1, QuorumDetached 2, LaterTimeline 1, VouchedFor 2,"
                 + " followers , W 1"),
         arguments(
+            "but not if the promotion ended early, at a damaged record",
+            choosing(bothRecruited())
+                .promised("b")
+                .sees("b", aStandby().at("2:101").lineage("1:80 2").build())
+                .candidate("c", "1:100"),
+            "c promoted: Earlier 1, QuorumDetached 2, LaterPosition 1, VouchedFor 2,"
+                + " followers , W 1"),
+        arguments(
             "a reinstated primary keeps its timeline: neither that nor a position tells epochs apart",
             choosing(pledged().candidate("b", "1:100").candidate("c", "1:90"))
                 .silent("a", 60_000)

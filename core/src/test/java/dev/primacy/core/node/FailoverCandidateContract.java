@@ -100,9 +100,10 @@ public abstract class FailoverCandidateContract extends ContractSteps {
   }
 
   /** Otherwise commits of the new primary could wait for it without end. */
-  @Test
-  void recruitWhoseReplayWasPausedIsResumedWhenItIsAttachedAgain() {
-    Commit commit = acknowledgedBy(Hold.PAUSED);
+  @ParameterizedTest
+  @EnumSource(names = {"PAUSED", "IN_CONFLICT"})
+  void recruitWhoseReplayWasBlockedGoesOnWhenItIsAttachedAgain(Hold hold) {
+    Commit commit = acknowledgedBy(hold);
     detach("b");
     b = new SyncStandbyGrant(new NodeId("b"), number());
     perform("b", new Attach(upstream(), b.number()));
@@ -110,10 +111,9 @@ public abstract class FailoverCandidateContract extends ContractSteps {
     world.await("b shows the row", () -> world.shows("b", commit));
   }
 
-  @ParameterizedTest
-  @EnumSource(names = "PAUSED", mode = EnumSource.Mode.EXCLUDE)
-  void recruitThatIsAttachedAgainReceivesNothingBeforeItsReplayEnds(Hold hold) {
-    Commit commit = acknowledgedBy(hold);
+  @Test
+  void delayedRecruitThatIsAttachedAgainReceivesNothingBeforeItsReplayEnds() {
+    Commit commit = acknowledgedBy(Hold.DELAYED);
     ObservedServer.Standby recruit = detach("b");
     b = new SyncStandbyGrant(new NodeId("b"), number());
     perform("b", new Attach(upstream(), b.number()));

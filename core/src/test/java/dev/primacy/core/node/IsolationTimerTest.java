@@ -20,9 +20,15 @@ final class IsolationTimerTest {
 
   private static final Goal.BePrimary LEAD = lead(RULE, Optional.of(Duration.ofSeconds(30)));
   private static final ObservedServer ALONE =
-      aPrimary().at("2:100").loaded(RULE, 100).marker(2).build();
+      aPrimary().at("2:100").lineage("1:100 2").loaded(RULE, 100).marker(2).build();
   private static final ObservedServer FOLLOWED =
-      aPrimary().at("2:100").loaded(RULE, 100).marker(2).walsender("c_8", 100).build();
+      aPrimary()
+          .at("2:100")
+          .lineage("1:100 2")
+          .loaded(RULE, 100)
+          .marker(2)
+          .walsender("c_8", 100)
+          .build();
   private static final String GOES_ON = "rests: AS_ORDERED";
   private static final String STOPS = "stops it cleanly";
 
@@ -94,7 +100,8 @@ final class IsolationTimerTest {
     LoggedDurabilityRule nobody =
         new LoggedDurabilityRule(
             41, DurabilityRule.NONE_REQUIRED, LoggedDurabilityRule.Stage.ACTIVE, Optional.empty());
-    ObservedServer single = aPrimary().at("2:100").loaded(nobody, 100).marker(2).build();
+    ObservedServer single =
+        aPrimary().at("2:100").lineage("1:100 2").loaded(nobody, 100).marker(2).build();
     Goal.BePrimary goal = lead(nobody, Optional.of(Duration.ofSeconds(30)));
     assertThat(looks(agent(remembering(goal)), single, 500)).isEqualTo(GOES_ON);
   }

@@ -27,9 +27,14 @@ final class LeaseTest {
           41, DurabilityRule.NONE_REQUIRED, LoggedDurabilityRule.Stage.ACTIVE, Optional.empty());
   private static final Goal.BePrimary LEAD = lead(ALONE);
   private static final ObservedServer WAITS =
-      aPrimary().at("2:100").standbyNames(DurabilityRule.SENTINEL).marker(2).build();
+      aPrimary()
+          .at("2:100")
+          .lineage("1:100 2")
+          .standbyNames(DurabilityRule.SENTINEL)
+          .marker(2)
+          .build();
   private static final ObservedServer ALONE_IN_CHARGE =
-      aPrimary().at("2:100").loaded(ALONE, 100).marker(2).build();
+      aPrimary().at("2:100").lineage("1:100 2").loaded(ALONE, 100).marker(2).build();
   private static final String STOPS = "stops it";
 
   private static Goal.BePrimary lead(LoggedDurabilityRule rule) {
@@ -132,7 +137,7 @@ final class LeaseTest {
         arguments(
             "not one that asks somebody",
             lead(RULE),
-            aPrimary().at("2:100").loaded(RULE, 100).marker(2).build(),
+            aPrimary().at("2:100").lineage("1:100 2").loaded(RULE, 100).marker(2).build(),
             "rests: AS_ORDERED"),
         arguments(
             "not a standby, which acknowledges nothing",
@@ -146,7 +151,7 @@ final class LeaseTest {
     SteppedAgent agent = agent(remembering(lead(RULE))).leased(0, 5000);
     agent.step(ALONE_IN_CHARGE);
     assertThat(agent.holdsLease()).isTrue();
-    agent.step(aPrimary().at("2:100").loaded(RULE, 100).marker(2).build());
+    agent.step(aPrimary().at("2:100").lineage("1:100 2").loaded(RULE, 100).marker(2).build());
     assertThat(agent.holdsLease()).isFalse();
   }
 

@@ -19,6 +19,7 @@ import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -220,6 +221,21 @@ final class NodeControllerTest {
   void nobodyWritesToOtherDataMeanwhile() {
     SteppedAgent agent = agent(remembering(DETACHED));
     assertThat(agent.step(FactsBuilder.facts(aPrimary().build()).token(0).build()))
+        .isEqualTo("stops it");
+  }
+
+  @Test
+  void aPrimaryWhoseTimelineBeginsBeforeTheChoiceIsStopped() {
+    LocalFacts facts = facts(aPrimary().at("2:110").lineage("1:99 2").build()).build();
+    assertThat(agent(remembering(lead(Reign.Origin.PROMOTED, 2))).step(facts))
+        .isEqualTo("stops it");
+  }
+
+  @Test
+  void aChosenStandbyThatHasClosedIsStopped() {
+    ObservedServer closed =
+        new ObservedServer.Unresponsive("locked", Optional.of(new ObservedServer.Upstream("", "")));
+    assertThat(agent(remembering(lead(Reign.Origin.PROMOTED, 2))).step(closed))
         .isEqualTo("stops it");
   }
 

@@ -107,6 +107,12 @@ final class RebuildTest {
   }
 
   @Test
+  void dataThatAreThereButVoidAreNotWaitedFor() {
+    LocalFacts voided = facts(new ObservedServer.Absent()).token(SteppedAgent.TOKEN).build();
+    assertThat(agent(remembering(new Goal.Detached())).step(voided)).isEqualTo("rests: NO_DATA");
+  }
+
+  @Test
   void aRebuildIsDoneOnce() {
     SteppedAgent agent = agent(remembering(REBUILD).rebuilt(50)).orderedAgain(DETACHED);
     assertThat(agent.step(DETACHED)).isEqualTo("rests: AS_ORDERED");

@@ -66,10 +66,12 @@ public final class SimulatedServer implements LocalServer {
     }
   }
 
-  /** A paused standby cannot connect to its upstream. */
+  /** A standby cannot connect to its upstream while a pause or a reader blocks its replay. */
   private void resumeReplay() {
     SimulatedDataDirectory disk = host.disk();
-    if (disk != null && disk.hold == SimulatedReplayBlockReason.PAUSED) {
+    if (disk != null
+        && (disk.hold == SimulatedReplayBlockReason.PAUSED
+            || disk.hold == SimulatedReplayBlockReason.IN_CONFLICT)) {
       host.holdReplay(SimulatedReplayBlockReason.NONE);
     }
   }
