@@ -221,16 +221,14 @@ public final class WholeRecords {
   }
 
   /**
-   * Reads all records between two positions, and returns the end of the last one before the first
-   * that is damaged or missing; {@code upTo} if there is no such record.
+   * Reads the records that begin between two positions, until one is damaged or missing. Returns
+   * the end of the last intact one.
    *
    * @param from the end of a record
-   * @param upTo the end of a later record
-   * @param deadline after it, no further record is read
    */
-  public Lsn intactUpTo(int timeline, Lsn from, Lsn upTo, Deadline deadline) throws IOException {
+  public Lsn intactUpTo(int timeline, Lsn from, Lsn upTo) throws IOException {
     long end = from.value();
-    while (end < upTo.value() && !deadline.hasPassed()) {
+    while (end < upTo.value()) {
       long start = startAfter(end);
       int length = read(timeline, start, Integer.BYTES).map(b -> b.getInt(0)).orElse(0);
       if (length < RECORD_HEADER || !isIntact(timeline, start, length, _ -> {})) {

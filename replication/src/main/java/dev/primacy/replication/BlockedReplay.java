@@ -60,7 +60,9 @@ final class BlockedReplay {
 
   /** Removes what blocks the replay if it has to, at once if no WAL receiver runs. */
   void keepOn(ObservedServer.Standby standby) throws SQLException, IOException {
-    if (standby.upstream().isEmpty() || (standby.receiving() && !next.hasPassed())) {
+    // Without an upstream, it has to replay only until the end of its WAL is known.
+    boolean mayRest = standby.upstream().isEmpty() && standby.settled();
+    if (mayRest || (standby.receiving() && !next.hasPassed())) {
       return;
     }
     next = Deadline.in(INTERVAL);

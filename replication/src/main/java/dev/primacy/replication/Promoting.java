@@ -36,6 +36,7 @@ final class Promoting {
   // A standby that has just lost its upstream sleeps before it notices the promotion. A reload
   // wakes it.
   private static final Duration NUDGE = Duration.ofMillis(20);
+  private static final long CHECKED_AT_ONCE = 16 << 20; // bytes
 
   private final LocalInstance instance;
 
@@ -54,12 +55,21 @@ final class Promoting {
       return EffectOutcome.failed(
           "the server may still receive WAL from another node or an archive");
     }
+    if (checkUnreplayedWal(state, deadline) instanceof EffectOutcome.Failed failed) {
+      return failed;
+    }
+    // The check may have taken minutes.
+    return prepareAndPromote(
+        order, state, instance.turn().deadline(instance.config().times().promote()));
+  }
+
+  private EffectOutcome prepareAndPromote(Promote order, ServerState state, Deadline deadline)
+      throws SQLException, IOException {
     // The history files are prepared before the rule is loaded. If somebody promotes the server by
     // hand after that, it begins the ordered timeline. The commits that the rule acknowledges there
     // then count.
     EffectOutcome promoted =
-        checkUnreplayedWal(state)
-            .then(() -> prepare(order.timeline(), written(state), state.settings().archiving()))
+        prepare(order.timeline(), written(state), state.settings().archiving())
             .then(() ->
                 new OwnedSettings(instance)
                     .put(
@@ -72,7 +82,8 @@ final class Promoting {
    * Reads the WAL that the server has received but not replayed. PostgreSQL would take a damaged or
    * missing record for the end of its WAL, and become primary without the commits behind it.
    */
-  private EffectOutcome checkUnreplayedWal(ServerState state) throws SQLException, IOException {
+  private EffectOutcome checkUnreplayedWal(ServerState state, Deadline deadline)
+      throws SQLException, IOException {
     Optional<Position> end = WalEnd.at(instance.directory(), WalEnd.received(state), state);
     if (end.isEmpty()) {
       return EffectOutcome.failed("no WAL file contains the end of its WAL");
@@ -81,20 +92,18 @@ final class Promoting {
     Lsn upTo = end.get().lsn();
     WholeRecords records =
         new WholeRecords(instance.directory().wal(), state.settings().segmentBytes());
-    Deadline deadline = instance.turn().deadline(instance.config().times().copy());
-    Lsn replayed = state.replayed();
-    while (replayed.isBefore(upTo)) {
-      Lsn from = replayed;
-      Lsn intact = instance.turn().aside(() -> records.intactUpTo(timeline, from, upTo, deadline));
-      if (deadline.hasPassed()) {
+    Lsn checked = state.replayed();
+    while (checked.isBefore(upTo)) {
+      Lsn from = checked;
+      Lsn until = new Lsn(Math.min(upTo.value(), from.value() + CHECKED_AT_ONCE));
+      Lsn intact = instance.turn().aside(() -> records.intactUpTo(timeline, from, until));
+      // PostgreSQL may have replayed more meanwhile, and removed those files.
+      Lsn replayed = intact.isBefore(upTo) ? instance.state().replayed() : intact;
+      checked = replayed.isAfter(intact) ? replayed : intact;
+      if (deadline.isGivenUp()) {
         return EffectOutcome.failed("a newer order cancelled the promotion");
       }
-      if (!intact.isBefore(upTo)) {
-        break;
-      }
-      // PostgreSQL may have replayed that WAL meanwhile, and removed its file.
-      replayed = instance.state().replayed();
-      if (!replayed.isAfter(intact)) {
+      if (checked.equals(from)) {
         return EffectOutcome.failed(
             "it has received WAL up to %s, but the WAL after %s is damaged or missing in %s; check that disk"
                 .formatted(upTo, intact, instance.directory().wal()));
@@ -124,8 +133,8 @@ final class Promoting {
     if (own >= wanted.number()) {
       return EffectOutcome.failed("the server is already on timeline " + own);
     }
-    history.prepare(written, wanted, archived);
     new StandbyNote(instance.directory()).delete();
+    history.prepare(written, wanted, archived);
     return EffectOutcome.DONE;
   }
 

@@ -319,7 +319,19 @@ final class CandidateProof {
     boolean taken = grant.number() <= candidate.memory().token();
     return (candidate.memory().vouchesFor(grant.number()) || !rules.vouching())
         && (taken || rules.neverTakenCounts())
-        && (holdsAcknowledged(candidate, grant) || !rules.acknowledgedIsHeld());
+        && (holdsAcknowledged(candidate, grant) || !rules.acknowledgedIsHeld())
+        && (!isBegun() || !hasLostChosenWal(candidate, grant));
+  }
+
+  /**
+   * Whether the candidate was chosen after the grant, with more WAL than it has now. The log shows
+   * that even to a manager that has just started.
+   */
+  private boolean hasLostChosenWal(FailoverCandidate candidate, SyncStandbyGrant grant) {
+    return reigns.stream()
+        .filter(r -> r.origin() == Reign.Origin.PROMOTED && r.primary().equals(candidate.node()))
+        .filter(r -> grant.number() < r.grant())
+        .anyMatch(r -> !candidate.lineage().holds(candidate.end(), r.start()));
   }
 
   /**

@@ -88,7 +88,8 @@ record FailoverCandidate(
    * ended at a damaged record. It would outrank nodes that hold more acknowledged commits.
    */
   private static boolean beganTooEarly(Reign reign, ObservedServer.Standby standby) {
-    return standby.lineage().entered(standby.end(), reign.timeline())
+    return reign.origin() == Reign.Origin.PROMOTED
+        && standby.lineage().entered(standby.end(), reign.timeline())
         && !standby.lineage().contains(reign.start());
   }
 

@@ -66,6 +66,22 @@ final class UnconfirmedEpochsTest {
             "c promoted: Earlier 1, QuorumDetached 2, LaterPosition 1, VouchedFor 2,"
                 + " followers , W 1"),
         arguments(
+            "a chosen node that has lost WAL since is no evidence for the epoch before",
+            choosing(bothRecruited()).candidate("b", "1:80").candidate("c", "1:90"),
+            "CANDIDATES_INCOMPLETE"),
+        arguments(
+            "a reinstated primary had more WAL than its successor, which is no damage",
+            choosing(
+                    choosing(pledged().candidate("b", "1:90").candidate("c", "1:90"))
+                        .silent("a", 60_000)
+                        .candidate("b", "1:90")
+                        .candidate("c", "1:90"))
+                .silent("b", 60_000)
+                .promised("c")
+                .sees("c", aStandby().at("3:95").lineage("1:90 3").build()),
+            "c promoted: Earlier 1, Earlier 2, QuorumDetached 3, LaterTimeline 1, LaterTimeline 2,"
+                + " VouchedFor 3, followers , W 1"),
+        arguments(
             "a reinstated primary keeps its timeline: neither that nor a position tells epochs apart",
             choosing(pledged().candidate("b", "1:100").candidate("c", "1:90"))
                 .silent("a", 60_000)

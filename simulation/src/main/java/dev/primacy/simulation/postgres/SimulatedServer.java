@@ -48,7 +48,7 @@ public final class SimulatedServer implements LocalServer {
     LocalFacts facts = observe();
     if (facts.server() instanceof ObservedServer.Standby standby && !acting) {
       keepSentinel();
-      if (standby.upstream().isPresent() && !standby.receiving()) {
+      if ((standby.upstream().isPresent() || !standby.settled()) && !standby.receiving()) {
         resumeReplay();
       }
     }
