@@ -68,6 +68,15 @@ class StartedByHandIT {
   }
 
   @Test
+  void aCloneThatHasFollowedNobodyYetMayNotWriteEither() throws Exception {
+    b.does(new Stop());
+    b.does(new Clone(a.address(), 20));
+    b.does(new StartDetached());
+    startWithoutSignalFile(b);
+    assertThat(b.facts().server()).isInstanceOf(ObservedServer.Absent.class);
+  }
+
+  @Test
   void aPrimaryOnlyContinuesItsOwnTimeline() throws Exception {
     b.does(new Detach());
     b.does(PROMOTION);
