@@ -56,7 +56,8 @@ final class ClosedStandbyCheck {
 
   static final String LOCKED =
       "PostgreSQL answers no session: a transaction of the primary has locked a system catalog, for"
-          + " example with VACUUM FULL";
+          + " example with VACUUM FULL; nothing is lost, and the lock ends with that transaction or"
+          + " with a failover";
 
   /** Returns empty unless the server is a standby whose sessions wait for a lock. */
   Optional<ObservedServer> findLocked(Postmaster running) throws IOException {

@@ -105,7 +105,8 @@ final class Promoting {
       }
       if (checked.equals(from)) {
         return EffectOutcome.failed(
-            "it has received WAL up to %s, but the WAL after %s is damaged or missing in %s; check that disk"
+            ("it has received WAL up to %s, but the WAL after %s is damaged or missing in %s; writes wait"
+                    + " for a node that has every commit; check that disk, and see: primacy explain")
                 .formatted(upTo, intact, instance.directory().wal()));
       }
     }

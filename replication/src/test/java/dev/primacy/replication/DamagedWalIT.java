@@ -85,7 +85,7 @@ class DamagedWalIT {
   private void refusesAndThenTellsItsTrueEnd() {
     Lsn received = b.standby().end().lsn();
     b.refuses(PROMOTION);
-    assertThat(b.facts().trouble().orElseThrow()).contains("damaged or missing");
+    assertThat(b.facts().trouble().orElseThrow()).contains("damaged or missing", "primacy explain");
     assertThat(b.isPrimary()).isFalse();
 
     b.does(new Stop());
