@@ -51,6 +51,10 @@ public final class RecoveryText {
               "The missing nodes may have replaced %s among themselves. Commits that only these"
                       .formatted(plan.getPrimary())
                   + " nodes hold would be lost.";
+          case RECOVERY_DOUBT_PRIMARY_STOPPED ->
+              "%s no longer runs as primary. If somebody has forced a failover to a missing node,"
+                      .formatted(plan.getPrimary())
+                  + " the commits since then would be lost.";
           case UNRECOGNIZED -> "Commits that no other node holds would be lost.";
         };
     return doubt.isEmpty()

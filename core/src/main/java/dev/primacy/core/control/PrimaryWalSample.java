@@ -22,6 +22,8 @@ import java.util.SortedMap;
  * @param clocks the manager's clock minus that agent's, as of the report that was the least time
  *     under way. So a report that arrives late is not taken for a recent one
  * @param at when the agent made the report, on this manager's clock
+ * @param dated whether {@code at} is known. An agent repeats its last report to a manager that
+ *     connects, even if the agent has been stuck since. Only a later report shows that it works
  * @param ended whether the primary was seen to have ended, soon enough after the sample
  */
 record PrimaryWalSample(
@@ -32,6 +34,7 @@ record PrimaryWalSample(
     long agent,
     long clocks,
     MonoTime at,
+    boolean dated,
     boolean ended) {
 
   // A paused virtual machine loses time. This part of the time makes up for it.
@@ -74,9 +77,7 @@ record PrimaryWalSample(
           ObservedServer.Down _,
           ObservedServer.Absent _,
           ObservedServer.Unusable _ ->
-          before
-              .filter(s -> s.ended || now.since(s.at).compareTo(times.silent()) <= 0)
-              .map(PrimaryWalSample::asEnded);
+          before.filter(s -> s.ended || s.isRecent(times, now)).map(PrimaryWalSample::asEnded);
     };
   }
 
@@ -89,9 +90,9 @@ record PrimaryWalSample(
       MonoTime now) {
     long agent = report.incarnation().agent();
     long clocks = now.nanos() - report.asked().nanos();
+    Optional<PrimaryWalSample> ofAgent = before.filter(s -> s.agent == agent);
     long least =
-        before
-            .filter(s -> s.agent == agent)
+        ofAgent
             .map(s -> Math.min(s.clocks + now.since(s.at).toNanos() / DRIFT, clocks))
             .orElse(clocks);
     return new PrimaryWalSample(
@@ -105,11 +106,21 @@ record PrimaryWalSample(
         agent,
         least,
         new MonoTime(report.asked().nanos() + least),
+        ofAgent.filter(s -> s.dated || s.asked().isBefore(report.asked())).isPresent(),
         ended);
   }
 
+  /** When the agent made the report, on its own clock. */
+  private MonoTime asked() {
+    return new MonoTime(at.nanos() - clocks);
+  }
+
+  private boolean isRecent(Times times, MonoTime now) {
+    return dated && now.since(at).compareTo(times.silent()) <= 0;
+  }
+
   private PrimaryWalSample asEnded() {
-    return new PrimaryWalSample(epoch, primary, position, rate, agent, clocks, at, true);
+    return new PrimaryWalSample(epoch, primary, position, rate, agent, clocks, at, dated, true);
   }
 
   boolean isOf(ClusterState state) {
@@ -128,10 +139,9 @@ record PrimaryWalSample(
     if (ended) {
       return OptionalLong.of(0);
     }
-    if (end != null) {
+    if (end != null && dated) {
       return rate.bytesIn(end.since(at));
     }
-    boolean justNow = now.since(at).compareTo(times.silent()) <= 0;
-    return justNow ? OptionalLong.of(0) : OptionalLong.empty();
+    return isRecent(times, now) ? OptionalLong.of(0) : OptionalLong.empty();
   }
 }

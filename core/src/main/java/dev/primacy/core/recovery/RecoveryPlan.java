@@ -7,6 +7,7 @@ import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Operation;
 import dev.primacy.core.cluster.RecoveryGeneration;
 import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.node.ObservedServer;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -53,7 +54,12 @@ public record RecoveryPlan(
     /** A new epoch had begun: a missing node may have been promoted in it. */
     EPOCH_BEGUN,
     /** So many nodes are missing that they may have replaced the primary among themselves. */
-    PRIMARY_REPLACEABLE
+    PRIMARY_REPLACEABLE,
+    /**
+     * The primary does not run. An operator may have said so and forced a failover, which needs no
+     * node but the new primary.
+     */
+    PRIMARY_STOPPED
   }
 
   private static final Comparator<ClusterRecoverySource> AGE =
@@ -131,9 +137,13 @@ public record RecoveryPlan(
     if (hasBegunAnEpoch(record.operation())) {
       return Optional.of(Doubt.EPOCH_BEGUN);
     }
-    return last.rules().stream().anyMatch(r -> couldBeFenced(record, r, missing))
-        ? Optional.of(Doubt.PRIMARY_REPLACEABLE)
-        : Optional.empty();
+    if (last.rules().stream().anyMatch(r -> couldBeFenced(record, r, missing))) {
+      return Optional.of(Doubt.PRIMARY_REPLACEABLE);
+    }
+    // An agent starts a primary only by order of the leader. So one that runs was never down since.
+    return primary.report().server() instanceof ObservedServer.Primary
+        ? Optional.empty()
+        : Optional.of(Doubt.PRIMARY_STOPPED);
   }
 
   private static boolean hasBegunAnEpoch(Operation operation) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import java.util.List;
@@ -91,6 +92,18 @@ final class SamplesTest {
     assertThat(controller.view(now).lastSampled()).isEmpty();
   }
 
+  /** The agent was stuck, and repeated an old report each time it connected to this new manager. */
+  @Test
+  void theFirstReportOfAnAgentMayBeOfAnyAge() {
+    report("a");
+    report("a");
+    assertThat(controller.view(now).unseenBytes()).isEmpty();
+
+    crash();
+    report("a");
+    assertThat(controller.view(now).lastSampled()).isEmpty();
+  }
+
   @Test
   void theEndOfAPrimaryThatWasStoppedCleanlyIsExact() {
     reportAll();
@@ -121,9 +134,19 @@ final class SamplesTest {
     cluster.sees("a", new ObservedServer.Down(false));
   }
 
+  /** The primary's agent reports twice, so that the manager can tell the age of its reports. */
   private void reportAll() {
-    List.of("a", "b", "c")
-        .forEach(name -> on(new ControllerInput.Reported(cluster.sights().report(name))));
+    AgentReport r = cluster.sights().report("a");
+    MonoTime earlier = new MonoTime(r.asked().nanos() - 1);
+    on(
+        new ControllerInput.Reported(
+            new AgentReport(
+                r.node(), r.settings(), r.incarnation(), r.memory(), r.facts(), earlier)));
+    List.of("a", "b", "c").forEach(this::report);
+  }
+
+  private void report(String name) {
+    on(new ControllerInput.Reported(cluster.sights().report(name)));
   }
 
   private void on(ControllerInput input) {

@@ -175,6 +175,11 @@ final class RecoveryPlanTest {
             "b",
             "PRIMARY_REPLACEABLE"),
         arguments(
+            "the primary was down: a failover may have been forced to the one missing node",
+            trio().then(c -> c.sees("a", new ObservedServer.Down(false))).told("a b c"),
+            "c",
+            "PRIMARY_STOPPED"),
+        arguments(
             "the primary has lost its memory since",
             trio().then(c -> c.memory("a", m -> m.forgotten(99))).told("a b c"),
             "c",
