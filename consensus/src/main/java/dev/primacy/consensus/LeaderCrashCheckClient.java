@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ChannelCredentials;
+import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
@@ -29,8 +30,11 @@ final class LeaderCrashCheckClient implements AutoCloseable {
 
   private static final long NEVER_IDLE_DAYS = 31; // gRPC's own limit: from here on, never
 
+  private static final int ROUNDS_PER_QUESTION = 10;
+
   private final Map<Member, ManagedChannel> channels = new ConcurrentHashMap<>();
   private final ChannelCredentials credentials;
+  private long rounds; // only the caller of keepReady uses it
 
   LeaderCrashCheckClient(Optional<TlsFiles> tls) {
     credentials = RaftPortSecurity.toMember(tls);
@@ -38,12 +42,16 @@ final class LeaderCrashCheckClient implements AutoCloseable {
 
   /**
    * Sends every member an empty question and does not wait for the answers. This opens the
-   * connections and loads the classes before an election needs them.
+   * connections and loads the classes before an election needs them. An open connection is tested
+   * only at every tenth call.
    */
   void keepReady(String asker, Collection<Member> members) {
-    members.forEach(member -> {
-      var _ = ask(member, Question.newBuilder().setAsker(asker).build());
-    });
+    boolean all = rounds++ % ROUNDS_PER_QUESTION == 0;
+    for (Member member : members) {
+      if (all || channel(member).getState(false) != ConnectivityState.READY) {
+        var _ = ask(member, Question.newBuilder().setAsker(asker).build());
+      }
+    }
   }
 
   /**

@@ -7,7 +7,9 @@ import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.api.v1.KeptRecord;
 import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.api.v1.PeerProbed;
+import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.wire.ReportReader;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -22,6 +24,8 @@ final class AgentStream implements StreamObserver<AgentMessage> {
 
   private static final long ANSWER_NANOS = 1_000_000_000L;
 
+  // A standby needs the answers only for health checks, and the leader's come every second.
+  private static final long FOLLOWER_TO_STANDBY_NANOS = 3_000_000_000L;
   private static final int READ_AHEAD = 16;
 
   private final AgentStreams streams;
@@ -34,6 +38,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
   private volatile long heardAt = System.nanoTime();
   // When the agent's reports were last confirmed. Only the stream's own thread uses this.
   private long answeredAt = System.nanoTime() - ANSWER_NANOS;
+  private boolean answeredAsFollower;
   private long received;
   private volatile String address = "";
   private volatile Optional<CertificateStatus> certificate = Optional.empty();
@@ -114,11 +119,14 @@ final class AgentStream implements StreamObserver<AgentMessage> {
 
   private void sayHeard(AgentStreams.Key from, AgentReport last) {
     long now = System.nanoTime();
-    if (now - answeredAt >= ANSWER_NANOS) {
+    boolean seldom = answeredAsFollower && last.server() instanceof ObservedServer.Standby;
+    if (now - answeredAt >= (seldom ? FOLLOWER_TO_STANDBY_NANOS : ANSWER_NANOS)) {
+      LogStatus group = streams.group();
       streams
-          .confirmation(from, last)
+          .confirmation(from, last, group)
           .ifPresent(heard -> {
             answeredAt = now;
+            answeredAsFollower = group.role() != LogStatus.Role.LEADER;
             send(ManagerMessage.newBuilder().setHeard(heard).build());
           });
     }

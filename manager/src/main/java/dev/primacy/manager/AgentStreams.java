@@ -133,6 +133,11 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
         .toList();
   }
 
+  /** Returns this manager's view of its Raft group. */
+  LogStatus group() {
+    return group.get();
+  }
+
   /** Returns the queries for other activity on the agents' servers. */
   PendingActivityQueries inspections() {
     return inspections;
@@ -236,8 +241,7 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
    * leader, or its group does not decide on the cluster. Such a group may consist of managers that
    * were removed from another one.
    */
-  Optional<ReportsReceived> confirmation(Key key, AgentReport report) {
-    LogStatus status = group.get();
+  Optional<ReportsReceived> confirmation(Key key, AgentReport report, LogStatus status) {
     RecoveryGeneration obeyed = report.memory().accepted().generation();
     if (status.leader().isEmpty()) {
       return Optional.empty();

@@ -1,12 +1,15 @@
 package dev.primacy.manager;
 
 import dev.primacy.api.ConnectionSecurity;
+import dev.primacy.api.v1.AgentServiceGrpc;
 import dev.primacy.api.v1.OrderRecord;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.tls.ConnectionLimit;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
 import io.grpc.ServerTransportFilter;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -23,8 +26,10 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -71,10 +76,20 @@ final class ApiPort {
             .flowControlWindow(FLOW_CONTROL_WINDOW)
             .permitKeepAliveTime(1, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
+            .callExecutor(ApiPort::executor)
             // gRPC runs the last interceptor first.
             .intercept(new OrderLog(history))
             .intercept(new ControlCharacterFilter());
     return tls.isPresent() ? builder.intercept(new CallerCheck()) : builder;
+  }
+
+  /**
+   * An agent's messages are handled on the port's thread: none of them waits for anything, and
+   * waking another thread costs more than a report. Null selects the server's pool.
+   */
+  private static <Q, A> @Nullable Executor executor(ServerCall<Q, A> call, Metadata headers) {
+    String service = call.getMethodDescriptor().getServiceName();
+    return AgentServiceGrpc.SERVICE_NAME.equals(service) ? Runnable::run : null;
   }
 
   /** Waits until the port's threads have written what they were given, or for a second. */

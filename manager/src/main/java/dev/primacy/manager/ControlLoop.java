@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
 final class ControlLoop implements Runnable, LogListener<AllClusters> {
 
   private static final int INBOX = 65_536;
-  private static final long TICK_MILLIS = 100;
+  private static final long TICK_NANOS = 100_000_000L;
+  private static final long LONGEST_REST_NANOS = 500_000_000L;
 
   /** The state of one cluster after the last input. Any thread may read it. */
   record Snapshot(ClusterView view, Optional<NoActionReason> waiting) {}
@@ -70,6 +71,8 @@ final class ControlLoop implements Runnable, LogListener<AllClusters> {
   private OptionalLong term = OptionalLong.empty();
   private int counted;
   private long lastTick = System.nanoTime();
+  // No controller needs to be told the time before this.
+  private long calmUntil = lastTick;
   private volatile boolean running = true;
 
   /**
@@ -204,17 +207,30 @@ final class ControlLoop implements Runnable, LogListener<AllClusters> {
     // Every input tells a controller the time.
     if (nanosUntilTick() <= 0 || touched.containsAll(controllers.keySet())) {
       lastTick = System.nanoTime();
+      calmUntil = lastTick + LONGEST_REST_NANOS;
       count(touched);
-      for (ClusterId cluster : controllers.keySet()) {
+      snapshots.forEach((cluster, last) -> {
         if (!touched.contains(cluster)) {
-          on(cluster, new ControllerInput.Tick(), touched);
+          tickUnlessCalm(cluster, last.view().calmUntil(), touched);
         }
-      }
+      });
     }
   }
 
+  private void tickUnlessCalm(ClusterId cluster, MonoTime calm, SortedSet<ClusterId> touched) {
+    if (calm.nanos() - lastTick > 0) {
+      wakeBy(calm);
+    } else {
+      on(cluster, new ControllerInput.Tick(), touched);
+    }
+  }
+
+  private void wakeBy(MonoTime time) {
+    calmUntil += Math.min(0, time.nanos() - calmUntil);
+  }
+
   private long nanosUntilTick() {
-    return lastTick + TICK_MILLIS * 1_000_000 - System.nanoTime();
+    return lastTick + Math.max(TICK_NANOS, calmUntil - lastTick) - System.nanoTime();
   }
 
   private void count(SortedSet<ClusterId> touched) {
@@ -243,6 +259,7 @@ final class ControlLoop implements Runnable, LogListener<AllClusters> {
     if (controller != null) {
       Snapshot snapshot = new Snapshot(controller.view(now()), controller.waiting());
       snapshots.put(cluster, snapshot);
+      wakeBy(snapshot.view().calmUntil());
       published.accept(snapshot);
     }
   }

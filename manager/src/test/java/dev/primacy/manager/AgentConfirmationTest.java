@@ -66,7 +66,7 @@ final class AgentConfirmationTest {
 
   private Optional<ReportsReceived> confirmation(ClusterId of) {
     return streams.confirmation(
-        new AgentStreams.Key(of, new NodeId("a")), cluster.sights().report("a"));
+        new AgentStreams.Key(of, new NodeId("a")), cluster.sights().report("a"), group);
   }
 
   private static LogStatus group(Optional<ManagerId> leader, long committed) {

@@ -19,8 +19,8 @@ public enum AgentMetric implements Metric {
   REPORT_AGE(
       "primacy_agent_report_age_seconds",
       GAUGE,
-      "The time since the agent last checked its server. An idle agent checks it four times a"
-          + " second."),
+      "The time since the agent last checked its server. It checks four times a second, and twice"
+          + " on an idle standby."),
   LOOK(
       "primacy_agent_look_seconds",
       LATENCY,

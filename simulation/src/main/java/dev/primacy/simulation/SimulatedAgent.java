@@ -247,8 +247,9 @@ final class SimulatedAgent {
     streams.values().forEach(s -> s.report(report));
   }
 
+  // An idle standby reports at every second heartbeat.
   private boolean reportsInTime() {
-    return world.clock().micros() - reportedAt < world.scenario().heartbeat() * 3 / 2;
+    return world.clock().micros() - reportedAt < world.scenario().heartbeat() * 5 / 2;
   }
 
   /**

@@ -80,6 +80,20 @@ public record ClusterView(
     return sights.getOrDefault(node, NodeObservations.NOTHING);
   }
 
+  /**
+   * Returns until when nothing urgent can happen without an input: in a healthy cluster, until the
+   * primary's last report is overdue. Otherwise, this is now.
+   */
+  public MonoTime calmUntil() {
+    return state
+        .primary()
+        .filter(_ -> state.operation() instanceof Operation.Steady)
+        .filter(_ -> judgement.verdict() == Verdict.HEALTHY)
+        .flatMap(node -> sight(node).report())
+        .map(heard -> heard.at().plus(times().doubtful()))
+        .orElse(now);
+  }
+
   /** Returns how far each node has come. The manager saves this, so that it survives a restart. */
   public SortedMap<NodeId, NodeHighWaterMark> highWaterMarks() {
     SortedMap<NodeId, NodeHighWaterMark> marks = new TreeMap<>();

@@ -32,7 +32,8 @@ public final class AgentLoop {
   /**
    * How often the loop looks at the server.
    *
-   * @param heartbeat the longest time between two looks, and between two reports
+   * @param heartbeat the longest time between two looks, and between two reports. A standby that is
+   *     as ordered and has not changed since the last look waits twice as long
    * @param brisk the time between two looks after the loop did something, because more is about to
    *     change
    * @param briskFor how long the shorter time applies after the loop did something
@@ -149,7 +150,9 @@ public final class AgentLoop {
       return;
     }
     step = controller.next(facts, now);
-    publish(controller.report(retries.tell(step, facts), now), actions);
+    AgentReport report = controller.report(retries.tell(step, facts), now);
+    boolean unchanged = published.filter(last -> !report.isNews(last)).isPresent();
+    publish(report, actions);
     if (step.equals(AS_ORDERED) && !isChangeAwaited(facts.server())) {
       briskUntil = Optional.empty();
     }
@@ -158,8 +161,17 @@ public final class AgentLoop {
           save(new Saving(memory, facts), now, actions);
       case NodeControllerResult.Do(LocalEffect effect) when !retries.holdsBack(effect, now) ->
           perform(new Acting(effect, facts), now, actions);
-      case NodeControllerResult.Do _, NodeControllerResult.Rest _ -> rest(now);
+      case NodeControllerResult.Rest _ when unchanged && isIdleStandby(facts.server()) ->
+          rest(pace.heartbeat().plus(pace.heartbeat()), now);
+      case NodeControllerResult.Do _, NodeControllerResult.Rest _ -> rest(pace.heartbeat(), now);
     }
+  }
+
+  /** Whether this is a standby that only waits for WAL. No failover waits for its next report. */
+  private boolean isIdleStandby(ObservedServer server) {
+    return step.equals(AS_ORDERED)
+        && server instanceof ObservedServer.Standby standby
+        && standby.receiving();
   }
 
   /**
@@ -225,7 +237,7 @@ public final class AgentLoop {
       succeeded = Optional.of(ended.effect());
       lookAgain(ended.before(), now, actions);
     } else {
-      rest(now);
+      rest(pace.heartbeat(), now);
     }
   }
 
@@ -242,16 +254,16 @@ public final class AgentLoop {
   }
 
   /**
-   * Sets the time of the next look. The pause is never longer than a heartbeat, so that a failing
-   * effect does not make the agent look dead.
+   * Sets the time of the next look. The pause is never longer than {@code longest}, so that a
+   * failing effect does not make the agent look dead.
    */
-  private void rest(MonoTime now) {
+  private void rest(Duration longest, MonoTime now) {
     succeeded = Optional.empty();
-    Duration usual = briskUntil.filter(now::isBefore).isPresent() ? pace.brisk() : pace.heartbeat();
+    Duration usual = briskUntil.filter(now::isBefore).isPresent() ? pace.brisk() : longest;
     Duration pause =
         retries
             .untilNext(now)
-            .map(retry -> retry.compareTo(pace.heartbeat()) < 0 ? retry : pace.heartbeat())
+            .map(retry -> retry.compareTo(longest) < 0 ? retry : longest)
             .orElse(usual);
     lookAt = now.plus(pause);
   }

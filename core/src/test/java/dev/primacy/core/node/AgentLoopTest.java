@@ -111,8 +111,20 @@ final class AgentLoopTest {
 
   @Test
   void reportsWithEveryHeartbeatAndLooksNoMoreOftenAtRest() {
-    SteppedLoop loop = streaming();
+    SteppedLoop loop = started(DETACHED, ALONE);
+
     assertThat(loop.pass(2 * HEARTBEAT).diary())
+        .containsExactly("looks", "says 2 detached", "looks", "says 2 detached");
+  }
+
+  @Test
+  void looksHalfAsOftenAtAStandbyUntilItChanges() {
+    SteppedLoop loop = streaming();
+    assertThat(loop.pass(HEARTBEAT).diary()).containsExactly("looks", "says 2 Standby");
+    assertThat(loop.pass(2 * HEARTBEAT - 1).diary()).isEmpty();
+
+    loop.finds(aStandby().at("1:200").streamingFrom("b:5432", "a_7").build());
+    assertThat(loop.pass(1 + HEARTBEAT).diary())
         .containsExactly("looks", "says 2 Standby", "looks", "says 2 Standby");
   }
 
