@@ -38,6 +38,7 @@ final class SimulatedManager {
   private NoActionReason waiting = NoActionReason.NOTHING_TO_DO;
   private SortedMap<NodeId, NodeHighWaterMark> saved = Collections.emptySortedMap();
   private long savedAt;
+  private boolean toldTheTime;
 
   SimulatedManager(
       World world, ManagerId id, long clockOffset, Controller controller, int applied) {
@@ -93,7 +94,11 @@ final class SimulatedManager {
     whenRunning(
         of,
         () -> {
-          take(new ControllerInput.Tick());
+          // As in a real manager, a tick comes only if nothing else has told the time.
+          if (!toldTheTime && !now().isBefore(controller.view(now()).calmUntil())) {
+            take(new ControllerInput.Tick());
+          }
+          toldTheTime = false;
           saveIfDue();
           world.clock().after(world.dice().between(1, world.scenario().tick() * 2), () -> tick(of));
         });
@@ -243,6 +248,7 @@ final class SimulatedManager {
   // --- the controller ---
 
   private void take(ControllerInput input) {
+    toldTheTime = true;
     if (input instanceof ControllerInput.Reported(var report)) {
       world.received(this, report);
     }

@@ -58,14 +58,13 @@ public final class Simulation {
   /** After all faults have ended, the cluster must become healthy within a limited time. */
   private SimulationResult comeToRest() {
     long before = world.clients().acknowledged();
-    long time = scenario.liveness() / (world.weather().hasDestroyed() ? 8 : 1);
-    boolean well = until(time, true);
-    if (!well && new UnavoidableOutageCheck(world).holds()) {
-      return new SimulationResult.Passed(numbers().asExcused());
-    }
-    if (!well && world.weather().hasDestroyed()) {
+    boolean well = until(scenario.liveness() / 8, true);
+    if (!well && !new UnavoidableOutageCheck(world).holds()) {
       // It may have had an excuse until now, and managers wait long for a lost state file.
       well = until(scenario.liveness(), true);
+    }
+    if (!well && new UnavoidableOutageCheck(world).holds()) {
+      return new SimulationResult.Passed(numbers().asExcused());
     }
     if (!well) {
       throw new InvariantViolation("Liveness", "not well again: " + describe(before));

@@ -60,7 +60,7 @@ final class ScriptedCanaryTest {
     stage.standbys().forEach(standby -> stage.agent(standby).freezeHost(true));
     stage.agent(old).host().byHand().streamAs(name);
     stage.commits(5);
-    stage.pass(20);
+    stage.pass(50); // longer than a heartbeat, so that the manager sees these commits
     stage.agent(old).power(false);
     stage.standbys().forEach(standby -> stage.agent(standby).freezeHost(false));
     stage.pass(3000);
