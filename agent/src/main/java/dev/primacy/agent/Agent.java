@@ -316,6 +316,7 @@ public final class Agent implements AutoCloseable {
   private void asked(ManagerMessage message) {
     if (message.hasAsk()) {
       questions.take(message.getAsk());
+      stir(); // what this standby still hears from the primary counts too
     }
     if (message.hasInspect()) {
       inspections.take(message.getInspect());

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 final class PrimaryEvidence {
 
   private static final Duration FOR_COMMIT = Duration.ofMillis(500);
-  // Each manager confirms about once a second.
+  // Each manager confirms the reports of a primary about once a second.
   private static final Duration IN_ALL = Duration.ofSeconds(2);
 
   // Guarded by this.

@@ -24,8 +24,8 @@ final class AgentStream implements StreamObserver<AgentMessage> {
 
   private static final long ANSWER_NANOS = 1_000_000_000L;
 
-  // A standby needs the answers only for health checks, and the leader's come every second.
-  private static final long FOLLOWER_TO_STANDBY_NANOS = 3_000_000_000L;
+  // A standby needs the answers only for health checks, which trust each one for 4 s.
+  private static final long FOLLOWER_TO_STANDBY_NANOS = 2_000_000_000L;
   private static final int READ_AHEAD = 16;
 
   private final AgentStreams streams;

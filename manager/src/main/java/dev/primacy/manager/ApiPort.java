@@ -84,7 +84,7 @@ final class ApiPort {
   }
 
   /**
-   * An agent's messages are handled on the port's thread: none of them waits for anything, and
+   * An agent's messages are handled on the port's thread: none waits for more than a log line, and
    * waking another thread costs more than a report. Null selects the server's pool.
    */
   private static <Q, A> @Nullable Executor executor(ServerCall<Q, A> call, Metadata headers) {

@@ -194,6 +194,7 @@ final class SimulatedAgent {
 
   /** A manager asks whether another node can be reached from this host. */
   void ask(SimulatedManager asking, NodeId about) {
+    process.ifPresent(p -> p.post(new AgentEvent.ServerChanged()));
     process.ifPresent(p ->
         p.later(
             1,

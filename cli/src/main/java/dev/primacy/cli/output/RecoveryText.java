@@ -52,9 +52,9 @@ public final class RecoveryText {
                       .formatted(plan.getPrimary())
                   + " nodes hold would be lost.";
           case RECOVERY_DOUBT_PRIMARY_STOPPED ->
-              "%s no longer runs as primary. If somebody has forced a failover to a missing node,"
+              "%s is stopped or too busy to answer. If somebody has forced a failover to a missing"
                       .formatted(plan.getPrimary())
-                  + " the commits since then would be lost.";
+                  + " node, the commits since then would be lost.";
           case UNRECOGNIZED -> "Commits that no other node holds would be lost.";
         };
     return doubt.isEmpty()

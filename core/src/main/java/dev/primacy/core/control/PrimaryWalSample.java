@@ -106,13 +106,14 @@ record PrimaryWalSample(
         agent,
         least,
         new MonoTime(report.asked().nanos() + least),
-        ofAgent.filter(s -> s.dated || s.asked().isBefore(report.asked())).isPresent(),
+        ofAgent.filter(s -> s.dated || s.isFollowedInTime(report, now)).isPresent(),
         ended);
   }
 
-  /** When the agent made the report, on its own clock. */
-  private MonoTime asked() {
-    return new MonoTime(at.nanos() - clocks);
+  /** Whether the report is a later one, and did not wait in the network together with this one. */
+  private boolean isFollowedInTime(AgentReport report, MonoTime now) {
+    long later = report.asked().nanos() - (at.nanos() - clocks);
+    return later > 0 && now.since(at).toNanos() >= later / 2;
   }
 
   private boolean isRecent(Times times, MonoTime now) {

@@ -52,12 +52,15 @@ public final class AgentLoop {
   private static final NodeControllerResult AS_ORDERED =
       new NodeControllerResult.Rest(NodeControllerResult.Why.AS_ORDERED);
 
+  private static final int BUSY_FOR = 10; // in units of Pace.briskFor
+
   private final NodeController controller;
   private final AgentSafetyRuleSwitches rules;
   private final Pace pace;
   private final Retries retries = new Retries();
 
   private boolean looking;
+  private MonoTime lookBegan = new MonoTime(0);
   // Whether the current look began before the last effect ended. It may have seen the old or the
   // new state, so the loop ignores its result.
   private boolean tooEarly;
@@ -73,6 +76,9 @@ public final class AgentLoop {
   private MonoTime lookAt = new MonoTime(0);
   private Optional<MonoTime> briskUntil = Optional.empty();
 
+  // After an order, a switchover may wait for this standby for as long as the primary takes to
+  // stop.
+  private Optional<MonoTime> busyUntil = Optional.empty();
   // Whether the last thing that the loop did was to attach the standby.
   private boolean justAttached;
   private OrderStamp newest = OrderStamp.NONE;
@@ -140,17 +146,18 @@ public final class AgentLoop {
 
   /**
    * Reports the facts before acting on them, so that the managers learn of a server's exit at once.
+   * The report bears the time at which the look began: the agent may have stalled since.
    */
   private void goBy(LocalFacts facts, MonoTime now, List<AgentAction> actions) {
     if (acting.isPresent()) {
       // An effect that takes minutes must not make the node look dead, so the agent keeps
       // reporting.
-      publish(controller.report(facts, now), actions);
+      publish(controller.report(facts, lookBegan), actions);
       lookAt = now.plus(pace.heartbeat());
       return;
     }
     step = controller.next(facts, now);
-    AgentReport report = controller.report(retries.tell(step, facts), now);
+    AgentReport report = controller.report(retries.tell(step, facts), lookBegan);
     boolean unchanged = published.filter(last -> !report.isNews(last)).isPresent();
     publish(report, actions);
     if (step.equals(AS_ORDERED) && !isChangeAwaited(facts.server())) {
@@ -161,15 +168,16 @@ public final class AgentLoop {
           save(new Saving(memory, facts), now, actions);
       case NodeControllerResult.Do(LocalEffect effect) when !retries.holdsBack(effect, now) ->
           perform(new Acting(effect, facts), now, actions);
-      case NodeControllerResult.Rest _ when unchanged && isIdleStandby(facts.server()) ->
+      case NodeControllerResult.Rest _ when unchanged && isIdleStandby(facts.server(), now) ->
           rest(pace.heartbeat().plus(pace.heartbeat()), now);
       case NodeControllerResult.Do _, NodeControllerResult.Rest _ -> rest(pace.heartbeat(), now);
     }
   }
 
-  /** Whether this is a standby that only waits for WAL. No failover waits for its next report. */
-  private boolean isIdleStandby(ObservedServer server) {
+  /** Whether this is a standby that only waits for WAL. Nobody waits for its next report. */
+  private boolean isIdleStandby(ObservedServer server, MonoTime now) {
     return step.equals(AS_ORDERED)
+        && busyUntil.filter(now::isBefore).isEmpty()
         && server instanceof ObservedServer.Standby standby
         && standby.receiving();
   }
@@ -251,6 +259,7 @@ public final class AgentLoop {
 
   private void beBrisk(MonoTime now) {
     briskUntil = Optional.of(now.plus(pace.briskFor()));
+    busyUntil = Optional.of(now.plus(pace.briskFor().multipliedBy(BUSY_FOR)));
   }
 
   /**
@@ -283,6 +292,7 @@ public final class AgentLoop {
     if (soon || !now.isBefore(lookAt)) {
       lookSoon = lookSoon && !soon;
       looking = true;
+      lookBegan = now;
       actions.add(new Look());
     } else {
       actions.add(new WakeAt(lookAt));

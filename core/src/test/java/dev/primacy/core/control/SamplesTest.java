@@ -105,6 +105,14 @@ final class SamplesTest {
   }
 
   @Test
+  void reportsThatArriveTogetherMayBeOfAnyAgeToo() {
+    reportMadeEarlier(250_000_000L);
+    report("a");
+
+    assertThat(controller.view(now).unseenBytes()).isEmpty();
+  }
+
+  @Test
   void theEndOfAPrimaryThatWasStoppedCleanlyIsExact() {
     reportAll();
     now = new MonoTime(now.nanos() + 60_000_000_000L);
@@ -136,13 +144,17 @@ final class SamplesTest {
 
   /** The primary's agent reports twice, so that the manager can tell the age of its reports. */
   private void reportAll() {
+    reportMadeEarlier(1);
+    List.of("a", "b", "c").forEach(this::report);
+  }
+
+  private void reportMadeEarlier(long nanos) {
     AgentReport r = cluster.sights().report("a");
-    MonoTime earlier = new MonoTime(r.asked().nanos() - 1);
+    MonoTime earlier = new MonoTime(r.asked().nanos() - nanos);
     on(
         new ControllerInput.Reported(
             new AgentReport(
                 r.node(), r.settings(), r.incarnation(), r.memory(), r.facts(), earlier)));
-    List.of("a", "b", "c").forEach(this::report);
   }
 
   private void report(String name) {

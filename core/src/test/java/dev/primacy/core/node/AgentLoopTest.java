@@ -117,6 +117,23 @@ final class AgentLoopTest {
         .containsExactly("looks", "says 2 detached", "looks", "says 2 detached");
   }
 
+  /** The managers count a possible loss from the time of a report. */
+  @Test
+  void aStallDuringALookDoesNotMakeItsFactsYounger() {
+    SteppedLoop loop = streaming().looksSlowly().pass(HEARTBEAT).pass(5000).looked();
+
+    assertThat(loop.reportAgeMillis()).isEqualTo(5000);
+  }
+
+  /** The old primary of a switchover may take seconds to stop. */
+  @Test
+  void aStandbyIsNotIdleSoonAfterAnOrder() {
+    SteppedLoop loop = streaming().told(3, 50, stand("1:100")).saved().pass(5000);
+    loop.diary();
+
+    assertThat(loop.pass(4 * HEARTBEAT).diary()).filteredOn("looks"::equals).hasSize(4);
+  }
+
   @Test
   void looksHalfAsOftenAtAStandbyUntilItChanges() {
     SteppedLoop loop = streaming();

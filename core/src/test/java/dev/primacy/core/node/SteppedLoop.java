@@ -26,6 +26,7 @@ final class SteppedLoop {
   private Optional<MonoTime> wakeAt = Optional.empty();
   private LocalFacts facts;
   private boolean slow;
+  private MonoTime reportedAt = now;
 
   SteppedLoop(AgentMemory memory, ObservedServer server, AgentSafetyRuleSwitches rules) {
     facts = SteppedAgent.facts(server).build();
@@ -88,6 +89,11 @@ final class SteppedLoop {
     return written;
   }
 
+  /** The age of the last report, by the time that it bears. */
+  long reportAgeMillis() {
+    return now.millisSince(reportedAt);
+  }
+
   /** Answers looks only when the test says so, from now on. */
   SteppedLoop looksSlowly() {
     slow = true;
@@ -121,8 +127,10 @@ final class SteppedLoop {
       case AgentAction.Perform(var effect) ->
           diary.add("does " + effect.getClass().getSimpleName());
       case AgentAction.GiveUp _ -> diary.add("gives up");
-      case AgentAction.Publish(var report) ->
-          diary.add("says " + report.promised() + " " + word(report.server()));
+      case AgentAction.Publish(var report) -> {
+        reportedAt = report.asked();
+        diary.add("says " + report.promised() + " " + word(report.server()));
+      }
       case AgentAction.KeepLease(var lease) -> diary.add(lease.isPresent() ? "leased" : "unleased");
       case AgentAction.WakeAt(var time) -> wakeAt = Optional.of(time);
     }
