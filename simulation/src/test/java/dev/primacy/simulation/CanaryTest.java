@@ -37,18 +37,20 @@ final class CanaryTest {
   // Where the longest searches ended last time. If the world changes, they search on from there.
   private static final Map<String, Long> FIRST_SEEDS =
       Map.ofEntries(
-          Map.entry("host.oneStreamEach", 735L),
-          Map.entry("host.proveLoaded", 226L),
-          Map.entry("manager.downIsStated", 2660L),
-          Map.entry("manager.fenceAsked", 723L),
-          Map.entry("manager.floor", 673L),
-          Map.entry("manager.leaseProven", 1815L),
-          Map.entry("manager.pendingRulesCount", 392L),
-          Map.entry("manager.vouching", 195L),
-          Map.entry("node.attachCheck", 792L),
-          Map.entry("node.promoteOncePerEpoch", 3013L),
-          Map.entry("shell.missingMayKnowMore", 758L),
-          Map.entry("shell.recoverAfterPledge", 578L));
+          Map.entry("detector.majorityNeeded", 450L),
+          Map.entry("host.oneStreamEach", 1625L),
+          Map.entry("host.proveLoaded", 425L),
+          Map.entry("manager.fenceAsked", 1190L),
+          Map.entry("manager.floor", 761L),
+          Map.entry("manager.leaseProven", 3538L),
+          Map.entry("manager.neverTakenCounts", 141L),
+          Map.entry("manager.pendingRulesCount", 410L),
+          Map.entry("manager.vouching", 222L),
+          Map.entry("node.attachCheck", 1713L),
+          Map.entry("node.promoteOncePerEpoch", 4005L),
+          Map.entry("shell.inTheTermItWasDecided", 543L),
+          Map.entry("shell.missingMayKnowMore", 797L),
+          Map.entry("shell.recoverAfterPledge", 686L));
 
   // Several safety rules share a world.
   private static final Map<Scenario, SimulationResult> WITH_ALL_RULES = new ConcurrentHashMap<>();

@@ -181,7 +181,10 @@ final class CanaryWorlds {
     worlds.put("manager.highestIsChosen", CanaryWorlds::everything);
     worlds.put("manager.completenessAsked", CanaryWorlds::everything);
     worlds.put("manager.fenceAsked", CanaryWorlds::unheard);
-    worlds.put("manager.downIsStated", CanaryWorlds::ordered);
+    // The primary goes on, but nobody hears its agent.
+    worlds.put(
+        "manager.downIsStated",
+        s -> tight(s, FORCED_FAILOVER, CRASH_AGENT, FREEZE_AGENT, CUT_FROM_MANAGERS).ambushes(0.2));
     worlds.put("manager.lossIsMeasured", CanaryWorlds::ordered);
     worlds.put("manager.leaseAwaited", CanaryWorlds::alone);
     worlds.put("manager.newLeaderWaits", s -> alone(s).managers(3).unawareForMillis(2000));
