@@ -19,8 +19,8 @@ public enum AgentMetric implements Metric {
   REPORT_AGE(
       "primacy_agent_report_age_seconds",
       GAUGE,
-      "The time since the agent last checked its server. It checks four times a second, and twice"
-          + " on an idle standby."),
+      "The time since the agent last checked its server. It checks every 250 ms, and an idle"
+          + " standby every 500 ms."),
   LOOK(
       "primacy_agent_look_seconds",
       LATENCY,

@@ -140,7 +140,8 @@ public record RecoveryPlan(
     if (last.rules().stream().anyMatch(r -> couldBeFenced(record, r, missing))) {
       return Optional.of(Doubt.PRIMARY_REPLACEABLE);
     }
-    // An agent starts a primary only by order of the leader. So one that runs was never down since.
+    // An agent starts a primary only by order of the leader. So one that runs was never down
+    // since, unless somebody started it by hand (docs/known-gaps.md).
     return primary.report().server() instanceof ObservedServer.Primary
         ? Optional.empty()
         : Optional.of(Doubt.PRIMARY_STOPPED);

@@ -10,6 +10,7 @@ import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -102,6 +103,21 @@ final class SamplesTest {
     crash();
     report("a");
     assertThat(controller.view(now).lastSampled()).isEmpty();
+  }
+
+  /** The repeated report would show a primary that writes nothing until its lease ends. */
+  @Test
+  void aLeaseDoesNotMakeUpForAnUnknownAge() {
+    var reign = cluster.state().reigns().getLast();
+    var times = cluster.state().policy().times();
+    AgentReport report = cluster.sights().report("a");
+    MonoTime later = new MonoTime(now.nanos() + 500_000_000L);
+
+    var first = PrimaryWalSample.after(Optional.empty(), reign, report, times, now);
+    var repeated = PrimaryWalSample.after(first, reign, report, times, later).orElseThrow();
+
+    assertThat(repeated.unseenBytes(new TreeMap<>(Map.of(reign.primary(), later)), times, later))
+        .isEmpty();
   }
 
   @Test
