@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -127,10 +128,13 @@ final class SimulationHistory {
   }
 
   private void chosen(World world, PrimaryChoice choice, Reign reign) {
-    Optional<SimulatedWalRecord> wal = world.host(choice.candidate()).wal();
+    SimulatedHost host = world.host(choice.candidate());
+    // The node can lose its data between its report and this entry of the log.
     BitSet held =
-        wal.filter(
+        Stream.concat(host.wal().stream(), host.lostWal().stream())
+            .filter(
                 w -> w.upTo(choice.position().lsn().value()).position().equals(choice.position()))
+            .findFirst()
             .map(SimulationHistory::commits)
             .orElseGet(this::allThatWasAcknowledged);
     choices.add(
@@ -192,10 +196,7 @@ final class SimulationHistory {
     return commits(wal);
   }
 
-  /**
-   * This is assumed as the chosen node's content if it has lost its data since, because the true
-   * content is unknown then.
-   */
+  /** This is assumed as the chosen node's content if the true content is no longer known. */
   private BitSet allThatWasAcknowledged() {
     BitSet all = allThatCounts();
     unasked.values().forEach(all::or);

@@ -39,6 +39,7 @@ public final class SimulatedHost {
   private boolean stubborn;
   private long lives;
   private long losses;
+  private Optional<SimulatedWalRecord> lostWal = Optional.empty();
   private Runnable onEnd = () -> {};
 
   public SimulatedHost(
@@ -246,6 +247,7 @@ public final class SimulatedHost {
 
   public void wipe() {
     killServer();
+    lostWal = wal().or(() -> lostWal);
     disk = null;
     losses++;
   }
@@ -265,6 +267,7 @@ public final class SimulatedHost {
       return false;
     }
     killServer();
+    lostWal = wal().or(() -> lostWal);
     disk = backup.copy();
     losses++;
     return true;
@@ -280,6 +283,11 @@ public final class SimulatedHost {
   /** How often its data was lost, or restored from a backup. */
   public long losses() {
     return losses;
+  }
+
+  /** The end of the WAL that it held before its data was last lost or restored. */
+  public Optional<SimulatedWalRecord> lostWal() {
+    return lostWal;
   }
 
   /** Whether it holds data of this cluster. Data of an unfinished bootstrap does not count. */
