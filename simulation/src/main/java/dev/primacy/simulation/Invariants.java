@@ -84,11 +84,18 @@ final class Invariants {
   static final class LateDataAreNotReplaced implements Invariant {
     // A rebuild that was begun may have removed the data, even if another goal has followed.
     private final SortedMap<NodeId, Long> begun = new TreeMap<>();
+    // Until the first node has a role, its agent cannot tell late data from an unfinished initdb.
+    // These data hold no acknowledged commit.
+    private final SortedSet<NodeId> founding = new TreeSet<>();
 
     @Override
     public void remembered(NodeId node, AgentMemory before, AgentMemory after) {
       if (after.goal() instanceof Goal.Rebuild rebuild) {
         begun.put(node, rebuild.order());
+      } else if (after.goal() instanceof Goal.Bootstrap) {
+        founding.add(node);
+      } else if (after.goal() instanceof Goal.BePrimary || after.goal() instanceof Goal.BeStandby) {
+        founding.remove(node);
       }
     }
 
@@ -99,6 +106,7 @@ final class Invariants {
           && reason == RebuildReason.NO_DATA
           && world.host(node).losses() == 0
           && world.host(node).byHand().isUnmounted()
+          && !founding.contains(node)
           && !(world.agent(node).memory().goal() instanceof Goal.Rebuild)
           && world.agent(node).memory().rebuilt() >= begun.getOrDefault(node, 0L)
           && world.agent(node).memory().token() != 0) {
