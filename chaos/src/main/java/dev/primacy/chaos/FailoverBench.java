@@ -95,7 +95,7 @@ final class FailoverBench implements Callable<Integer> {
     LocalClusterLayout.Wish wish =
         new LocalClusterLayout.Wish(directory, programs, OsUser.forCaller(), NODES, false);
     ProgramRunner.require(List.of("chown", wish.user().name(), directory.toString()), "");
-    rehearse(in(directory.resolve("rehearsal"), wish));
+    rehearse(in(directory.resolve("rehearsal"), wish), out);
     List<Duration> floor =
         withoutFloor ? List.of() : PlainPostgresFailover.measure(wish, trials, out);
     SortedMap<FaultScenario, List<Trial.Result>> results = new TreeMap<>();
@@ -143,7 +143,7 @@ final class FailoverBench implements Callable<Integer> {
   }
 
   /** Creates the JVM caches first, as in production. Without them, the first failover is slower. */
-  private void rehearse(LocalClusterLayout.Wish wish) {
+  static void rehearse(LocalClusterLayout.Wish wish, PrintStream out) {
     if (StartupCacheTraining.isInUse() || !StartupCacheTraining.isWanted()) {
       return;
     }

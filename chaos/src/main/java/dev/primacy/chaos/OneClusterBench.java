@@ -48,10 +48,10 @@ abstract class OneClusterBench implements Callable<Integer> {
     Path directory =
         dir == null ? Files.createTempDirectory("primacy-bench-") : dir.toAbsolutePath();
     Path programs = PostgresPrograms.find().orElseThrow(FailoverBench::noPostgres);
-    ClusterUnderTest ground =
-        ClusterUnderTest.prepare(
-            new LocalClusterLayout.Wish(directory, programs, OsUser.forCaller(), NODES, false),
-            needsNetworks());
+    LocalClusterLayout.Wish wish =
+        new LocalClusterLayout.Wish(directory, programs, OsUser.forCaller(), NODES, false);
+    FailoverBench.rehearse(wish, out); // it removes the directory again
+    ClusterUnderTest ground = ClusterUnderTest.prepare(wish, needsNetworks());
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(ground::close));
     out.println(MachineInfo.here());
     ground.cluster().start(PATIENCE, out::println);
