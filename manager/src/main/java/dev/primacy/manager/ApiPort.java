@@ -7,9 +7,13 @@ import dev.primacy.core.cluster.Address;
 import dev.primacy.tls.ConnectionLimit;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Contexts;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -27,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +55,7 @@ final class ApiPort {
   // Of the whole process: a manager that waits for its group has a server of its own before.
   private static final EventLoopGroup ACCEPTORS = threads("api-accept", 1);
   private static final EventLoopGroup CONNECTIONS = threads("api", 2);
+  private static final Context.Key<ScheduledExecutorService> THREAD_OF_CALL = Context.key("thread");
 
   private ApiPort() {}
 
@@ -67,6 +73,7 @@ final class ApiPort {
             .workerEventLoopGroup(CONNECTIONS)
             .channelFactory(() -> listener(limiter))
             .addTransportFilter(limiter.afterHandshake())
+            .addTransportFilter(new ConnectionThread())
             .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
             .maxConnectionIdle(IDLE_MINUTES, TimeUnit.MINUTES)
             // Finds callers whose host is gone.
@@ -78,6 +85,7 @@ final class ApiPort {
             .permitKeepAliveWithoutCalls(true)
             .callExecutor(ApiPort::executor)
             // gRPC runs the last interceptor first.
+            .intercept(new ConnectionThread())
             .intercept(new OrderLog(history))
             .intercept(new ControlCharacterFilter());
     return tls.isPresent() ? builder.intercept(new CallerCheck()) : builder;
@@ -92,10 +100,31 @@ final class ApiPort {
     return AgentServiceGrpc.SERVICE_NAME.equals(service) ? Runnable::run : null;
   }
 
-  /** Waits until the port's threads have written what they were given, or for a second. */
-  static void awaitWrites() {
-    for (EventExecutor thread : CONNECTIONS) {
-      boolean _ = thread.submit(() -> {}).awaitUninterruptibly(1, TimeUnit.SECONDS);
+  /** Returns the thread that serves the connection of the current call. */
+  static ScheduledExecutorService threadOfCall() {
+    return THREAD_OF_CALL.get();
+  }
+
+  /** Notes the thread of each connection, and passes it to the connection's calls. */
+  private static final class ConnectionThread extends ServerTransportFilter
+      implements ServerInterceptor {
+    private static final Attributes.Key<EventExecutor> KEY = Attributes.Key.create("thread");
+
+    @Override
+    public Attributes transportReady(Attributes transport) {
+      for (EventExecutor thread : CONNECTIONS) {
+        if (thread.inEventLoop()) {
+          return transport.toBuilder().set(KEY, thread).build();
+        }
+      }
+      throw new IllegalStateException("gRPC prepares a connection on a thread of its own");
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      Context context = Context.current().withValue(THREAD_OF_CALL, call.getAttributes().get(KEY));
+      return Contexts.interceptCall(context, call, headers, next);
     }
   }
 

@@ -59,7 +59,8 @@ public final class Manager implements AutoCloseable {
     Clock audit = WallClock.forAudit();
     Metrics metrics = Metrics.ofManager(settings.id().name());
     log = new InstrumentedReplicatedLog<>(member.log(), metrics);
-    topology = new TopologyPublisher(settings.id(), log::status);
+    topology =
+        new TopologyPublisher(settings.id(), log::status, ApiPort::threadOfCall, System::nanoTime);
     AgentStreams agents =
         new AgentStreams(
             settings.id(), cluster -> log.state().find(cluster), this::post, log::status);

@@ -7,6 +7,8 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** A subscriber that reads only as many messages as the test allows. */
@@ -18,7 +20,8 @@ final class WatchingClient implements AutoCloseable {
   private final CompletableFuture<ClientCallStreamObserver<WatchTopologyRequest>> call =
       new CompletableFuture<>();
   // Guarded by this.
-  private int received;
+  private final List<String> received = new ArrayList<>();
+  private int heartbeats;
   private String address = "";
 
   /**
@@ -53,9 +56,11 @@ final class WatchingClient implements AutoCloseable {
     public void onNext(WatchTopologyResponse message) {
       synchronized (WatchingClient.this) {
         if (message.hasTopology()) {
-          received++;
           address = message.getTopology().getNodes(1).getAddress();
+          received.add(address);
           WatchingClient.this.notifyAll();
+        } else {
+          heartbeats++;
         }
       }
     }
@@ -71,8 +76,13 @@ final class WatchingClient implements AutoCloseable {
     call.join().request(Integer.MAX_VALUE);
   }
 
-  synchronized int received() {
-    return received;
+  /** Returns the address of node b in each topology that was received. */
+  synchronized List<String> addresses() {
+    return List.copyOf(received);
+  }
+
+  synchronized int heartbeats() {
+    return heartbeats;
   }
 
   /** Waits until the last received address of node b is {@code wished}. */
@@ -82,7 +92,8 @@ final class WatchingClient implements AutoCloseable {
       long left = (deadline - System.nanoTime()) / 1_000_000;
       if (left <= 0) {
         throw new AssertionError(
-            "was told %d times, last of %.20s, not of %s".formatted(received, address, wished));
+            "was told %d times, last of %.20s, not of %s"
+                .formatted(received.size(), address, wished));
       }
       wait(left);
     }
