@@ -100,7 +100,9 @@ final class ServingPrimariesStay implements Invariant {
     }
 
     private boolean isAnswered(String from) {
+      // The end of another fault can thaw the server, while its frozen host answers nobody.
       return primary.answersSince() <= since
+          && world.agent(primary.id()).hostRunsSince() <= since
           && world.network().portOpenSince(primary.id().name()) <= since
           && isOpen(from, primary.id().name());
     }

@@ -33,6 +33,7 @@ final class SimulatedAgent {
   private long wellSince;
   private boolean powered = true;
   private boolean hostFrozen;
+  private long hostThawedAt;
   private boolean slowLooks;
   private long reportedAt;
   private long reportsSince;
@@ -132,12 +133,18 @@ final class SimulatedAgent {
     return hostFrozen;
   }
 
+  /** Time since which the host has not been frozen; far in the future while it is. */
+  long hostRunsSince() {
+    return hostFrozen ? Long.MAX_VALUE : hostThawedAt;
+  }
+
   void freezeHost(boolean on) {
     hostFrozen = on;
     if (on) {
       freeze();
       host.freeze();
     } else {
+      hostThawedAt = world.clock().micros();
       thaw();
       host.thaw();
     }

@@ -35,7 +35,13 @@ final class SimulatedManagerDirectoryLoss {
   }
 
   void begin() {
-    if (world.raft().isLost() || !world.raft().state().hasHadPrimary()) {
+    if (world.raft().state().hasHadPrimary()) {
+      startAnew();
+    }
+  }
+
+  private void startAnew() {
+    if (world.raft().isLost()) {
       return;
     }
     world.raft().lose();
@@ -87,7 +93,7 @@ final class SimulatedManagerDirectoryLoss {
             .filter(a -> generation.isBefore(a.stateFile().accepted().generation()))
             .toList();
     if (lost.stream().anyMatch(a -> a.isWellSince(world.clock().micros()))) {
-      begin();
+      startAnew(); // also if the recovered record is from before the end of the bootstrap
     } else if (!lost.isEmpty()) {
       later(this::lookAgain);
     }
