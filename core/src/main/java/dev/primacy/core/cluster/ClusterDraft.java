@@ -164,13 +164,15 @@ final class ClusterDraft {
    * given up count for nothing.
    */
   void recover(RecoverCluster c, long atMillis) {
+    // Managers of each generation in between may have recovered this record too, and gone on.
+    long generations = Math.max(1, c.generation().number() - generation.number());
     generation = c.generation();
-    lastGrant += ADMISSIONS_LEFT_FREE;
+    lastGrant += generations * ADMISSIONS_LEFT_FREE;
     failovers = 0; // an operator has just looked at this cluster
     if (c.gone().isEmpty() || !before.hasHadPrimary()) {
       return;
     }
-    epoch = new Epoch(epoch.number() + EPOCHS_LEFT_FREE);
+    epoch = new Epoch(epoch.number() + generations * EPOCHS_LEFT_FREE);
     EpochCause cause = new EpochCause(reigns.getLast().primary(), Verdict.UNKNOWN, List.of());
     operation = new ChoosingPrimary(cause, index, Optional.empty(), Optional.empty());
     nodes = nodes.each(Node::withoutRights);

@@ -62,6 +62,19 @@ final class RecoveredClusterTest {
     assertThat(next.reigns().getLast().newestRule().number()).isEqualTo(next.revision());
   }
 
+  /** Only a missing node may know what the managers in between have numbered. */
+  @Test
+  void aRecordThatIsRecoveredAgainLeavesTheNumbersOfTheFirstRecoveryFree() {
+    ClusterState first = recovered("a");
+    ClusterState again =
+        recover(AllClusters.NONE, record, SECOND.next(1), "a")
+            .states()
+            .find(record.id())
+            .orElseThrow();
+    assertThat(again.lastGrant()).isGreaterThan(first.lastGrant() + 100);
+    assertThat(again.epoch().number()).isGreaterThan(first.epoch().number() + 1);
+  }
+
   /** The nodes given up may have been promoted in epochs that no other node knows. */
   @Test
   void anEpochBeginsFarAboveWhereNodesAreGivenUp() {
