@@ -85,11 +85,13 @@ final class ManagerObservations {
   }
 
   void reported(AgentReport report, ClusterState state, MonoTime now) {
-    sights.merge(
+    NodeObservations sight = sights.getOrDefault(report.node(), NodeObservations.NOTHING);
+    if (report.hasJustEnrolled(state)) {
+      sight = sight.beforeEnrolment(report);
+    }
+    sights.put(
         report.node(),
-        NodeObservations.NOTHING.reporting(report, now),
-        (sight, _) ->
-            (rules.restoredIsReborn() ? sight : sight.forgetful()).reporting(report, now));
+        (rules.restoredIsReborn() ? sight : sight.forgetful()).reporting(report, now));
     unheeded.put(report.node(), report);
     state
         .reign()

@@ -37,6 +37,13 @@ public record AgentReport(
         && promised().equals(state.epoch());
   }
 
+  /** Whether the agent has enrolled, and the cluster's record has not changed since. */
+  public boolean hasJustEnrolled(ClusterState state) {
+    return memory.goal() instanceof Goal.Enrol
+        && hasPromised(state)
+        && memory.birth() == state.revision();
+  }
+
   /**
    * Whether the agent has ever heard of a primary. If not, its node holds nothing that could be
    * lost.

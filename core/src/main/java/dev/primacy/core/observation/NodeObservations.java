@@ -76,6 +76,25 @@ public record NodeObservations(
         asked);
   }
 
+  /**
+   * Drops the highest values if a newly enrolled agent does not reach them. They come from orders
+   * of other managers then, and the node would count as restored for ever. Nothing rests on them:
+   * an agent that has just enrolled vouches for no commit.
+   */
+  public NodeObservations beforeEnrolment(AgentReport enrolled) {
+    return most.isMoreThan(enrolled)
+        ? new NodeObservations(
+            report,
+            connected,
+            duplicate,
+            NodeHighWaterMark.NOTHING,
+            OptionalLong.empty(),
+            newbornSince,
+            probes,
+            asked)
+        : this;
+  }
+
   private Optional<MonoTime> newbornSince(AgentReport next, MonoTime at) {
     if (next.memory().born()) {
       return Optional.empty();
