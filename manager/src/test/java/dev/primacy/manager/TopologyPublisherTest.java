@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -36,7 +37,9 @@ final class TopologyPublisherTest {
   private static final String LARGE = "x".repeat(100_000);
 
   private final ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
-  private final ScheduledThreadPoolExecutor pusher = new ScheduledThreadPoolExecutor(1);
+  // Subscribers still leave after a test has ended.
+  private final ScheduledThreadPoolExecutor pusher =
+      new ScheduledThreadPoolExecutor(1, new ThreadPoolExecutor.DiscardPolicy());
   private final AtomicLong nanoTime = new AtomicLong();
   private final TopologyPublisher publisher =
       new TopologyPublisher(
