@@ -44,6 +44,13 @@ final class NewEnrolmentTest {
     assertThat(isRestored()).isTrue();
   }
 
+  @Test
+  void soDoesAnEnrolmentInAnotherEpoch() {
+    cluster.memory("b", m -> m.accepted(0, 1, revision).birth(revision));
+    report();
+    assertThat(isRestored()).isTrue();
+  }
+
   private void report() {
     var _ = controller.on(new ControllerInput.Reported(cluster.sights().report("b")), NOW);
   }

@@ -1,0 +1,154 @@
+package dev.primacy.manager;
+
+import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.primacy.api.v1.TopologyHeartbeat;
+import dev.primacy.api.v1.WatchTopologyResponse;
+import dev.primacy.core.cluster.ClusterId;
+import dev.primacy.core.cluster.ClusterTopology;
+import dev.primacy.core.control.TopologyBuilder;
+import dev.primacy.core.control.TopologySubscriber;
+import io.grpc.stub.ServerCallStreamObserver;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests what happens in the middle of a round, which a real stream does not let a test reach. */
+final class TopologySenderTest {
+
+  private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
+  private final SortedMap<ClusterId, ClusterTopology> topologies = new ConcurrentSkipListMap<>();
+  private final AtomicLong nanoTime = new AtomicLong();
+  private final TopologySender sender = new TopologySender(thread, topologies, nanoTime::get);
+  private final ClusterTopology topology = TopologyBuilder.of(aCluster().withPrimary("a").view());
+  private final List<ReadyStream> streams = new ArrayList<>();
+
+  @AfterEach
+  void stop() {
+    thread.shutdownNow();
+  }
+
+  @Test
+  void anAgentsMessageWaitsForOnlyOneCostlySubscriber() throws Exception {
+    CompletableFuture<Long> toldBeforeTheAgent = new CompletableFuture<>();
+    subscribe(
+        TopologySender.BATCH,
+        () -> {
+          nanoTime.addAndGet(Duration.ofMillis(6).toNanos());
+          thread.execute(() -> toldBeforeTheAgent.complete(told()));
+        });
+    publish();
+    assertThat(toldBeforeTheAgent.get(20, TimeUnit.SECONDS)).isEqualTo(1);
+    await().until(() -> told() == streams.size());
+  }
+
+  @Test
+  void nobodyKeepsAClusterThatWasWithdrawnDuringARound() throws Exception {
+    subscribe(
+        2 * TopologySender.BATCH,
+        () -> {
+          if (topologies.remove(topology.cluster()) != null) {
+            sender.disconnect(topology.cluster(), new IllegalStateException("withdrawn"));
+          }
+        });
+    publish();
+    await().until(() -> streams.getFirst().isDisconnected);
+    settle(); // the second batch is queued already
+    assertThat(streams).allMatch(stream -> stream.isDisconnected == stream.wasTold);
+  }
+
+  private void subscribe(int count, Runnable onTopology)
+      throws InterruptedException, ExecutionException {
+    for (int i = 0; i < count; i++) {
+      streams.add(new ReadyStream(onTopology));
+      sender.add(
+          streams.getLast(),
+          TopologySubscriber.of(Optional.empty(), new TreeMap<>()),
+          TopologyHeartbeat::getDefaultInstance,
+          () -> {});
+    }
+    settle();
+  }
+
+  private void publish() {
+    topologies.put(topology.cluster(), topology);
+    sender.changed(true);
+  }
+
+  private long told() {
+    return streams.stream().filter(stream -> stream.wasTold).count();
+  }
+
+  private void settle() throws InterruptedException, ExecutionException {
+    thread.submit(() -> {}).get();
+  }
+
+  /** A subscriber that is always ready for a message. */
+  private static final class ReadyStream extends ServerCallStreamObserver<WatchTopologyResponse> {
+    private final Runnable onTopology;
+    volatile boolean wasTold;
+    volatile boolean isDisconnected;
+
+    ReadyStream(Runnable onTopology) {
+      this.onTopology = onTopology;
+    }
+
+    @Override
+    public void onNext(WatchTopologyResponse message) {
+      if (message.getUnknownFields().hasField(WatchTopologyResponse.TOPOLOGY_FIELD_NUMBER)) {
+        wasTold = true;
+        onTopology.run();
+      }
+    }
+
+    @Override
+    public void onError(Throwable why) {
+      isDisconnected = true;
+    }
+
+    @Override
+    public boolean isReady() {
+      return true;
+    }
+
+    @Override
+    public boolean isCancelled() {
+      return false;
+    }
+
+    @Override
+    public void onCompleted() {}
+
+    @Override
+    public void setOnCancelHandler(Runnable handler) {}
+
+    @Override
+    public void setOnReadyHandler(Runnable handler) {}
+
+    @Override
+    public void setCompression(String name) {}
+
+    @Override
+    public void setMessageCompression(boolean enable) {}
+
+    @Override
+    public void disableAutoInboundFlowControl() {}
+
+    @Override
+    public void request(int count) {}
+  }
+}
