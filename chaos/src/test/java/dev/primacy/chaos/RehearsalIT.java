@@ -11,6 +11,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,7 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 class RehearsalIT {
 
   private static final Duration LIMIT = Duration.ofMinutes(4);
-  private static final Map<String, String> CACHED = Map.of("PRIMACY_CACHE", "");
   private static final int CONFIGURATION = 78;
 
   @TempDir private Path home;
@@ -29,11 +29,14 @@ class RehearsalIT {
     Assumptions.assumeTrue(PostgresPrograms.find().isPresent(), "PostgreSQL is not installed");
     Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxr-xr-x"));
     RealCluster.rehearseOnce();
+    Path collections = Files.createDirectory(home.resolve("collections"));
+    Files.setPosixFilePermissions(collections, PosixFilePermissions.fromString("rwxrwxrwx"));
     runPlayground(
-        CACHED,
+        Map.of("PRIMACY_CACHE", "", "PRIMACY_JAVA_OPTS", "-Xlog:gc:file=" + collections + "/%p"),
         () -> {
           assertThat(mapped("manager")).hasSize(3).allMatch(maps -> maps.contains("/manager-"));
           assertThat(mapped("agent")).hasSize(1).allMatch(maps -> maps.contains("/agent-"));
+          assertNewCodeStoppedNoDaemon(collections);
         });
     Map<String, String> off =
         Map.of("PRIMACY_CACHE", "off", "PRIMACY_JAVA_OPTS", "-XX:+PrintCommandLineFlags");
@@ -42,6 +45,15 @@ class RehearsalIT {
     }
     assertThat(usesCacheOrFails("manager")).isEqualTo(CONFIGURATION);
     assertThat(usesCacheOrFails("agent")).isEqualTo(CONFIGURATION);
+  }
+
+  private void assertNewCodeStoppedNoDaemon(Path collections) {
+    Stream.concat(daemons("manager"), daemons("agent"))
+        .forEach(daemon ->
+            assertThat(collections.resolve(Long.toString(daemon.pid())))
+                .content()
+                .contains("Using Serial")
+                .doesNotContain("CodeCache"));
   }
 
   private void runPlayground(Map<String, String> environment, Runnable check) {
@@ -69,14 +81,16 @@ class RehearsalIT {
 
   /** The files that each process of this kind has mapped into its memory. */
   private List<String> mapped(String role) {
+    return daemons(role).map(process -> told(process, "maps")).toList();
+  }
+
+  private Stream<ProcessHandle> daemons(String role) {
     return ProcessHandle.allProcesses()
         .filter(process -> {
           String command = told(process, "cmdline");
           return command.contains(home + "/pg/")
               && command.contains("dev.primacy.cli.Main\0" + role + "\0");
-        })
-        .map(process -> told(process, "maps"))
-        .toList();
+        });
   }
 
   private static String told(ProcessHandle process, String file) {
