@@ -1,5 +1,6 @@
 package dev.primacy.postgres;
 
+import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.Timeline;
 import java.io.IOException;
@@ -8,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Finds twins: two timelines with the same number, of which one was begun by hand. PostgreSQL and
- * {@code pg_rewind} take them for one.
+ * Finds twins: two timelines with the same number, of which at least one was begun by hand.
+ * PostgreSQL and {@code pg_rewind} take them for one.
  *
  * <p>A standby that has replayed one twin can continue with WAL of the other, if a record ends at
  * the same position in both. The history file of the next timeline then names the twin that the
@@ -36,6 +37,8 @@ public final class TwinTimelines {
       return;
     }
     int twin = twins.getFirst().number();
+    // Its first record is the same as on other nodes, so a hash of it would not tell them apart.
+    Timeline own = new Timeline(timeline, history.timeline(twin).id());
     StringBuilder text = new StringBuilder(HistoryFileTimelineIds.upTo(twin, history.text(twin)));
     for (HistoryFiles.Fork fork : history.forks(timeline)) {
       if (fork.timeline() >= twin) {
@@ -44,7 +47,7 @@ public final class TwinTimelines {
                 .formatted(fork.timeline(), fork.lsn()));
       }
     }
-    DurableFiles.ensure(history.file(timeline), text.toString());
+    DurableFiles.ensure(history.file(timeline), text + HistoryFileTimelineIds.line(own));
   }
 
   /**
@@ -60,17 +63,25 @@ public final class TwinTimelines {
   }
 
   /**
-   * Returns the history files of timelines that were begun by hand, and that a detached standby has
-   * heard of but not reached. It would not fetch the files of their twins from its next upstream.
+   * Returns the history files of timelines that a detached standby has heard of but not reached, if
+   * they were begun by hand or have a twin in the history {@code wanted}. The standby would not
+   * fetch the files of their twins from its next upstream.
    */
-  public List<Path> unreached(int reached) throws IOException {
+  public List<Path> unreached(int reached, Lineage wanted) throws IOException {
     List<Path> files = new ArrayList<>();
     for (int number = history.newestNumber(); number > reached; number--) {
-      if (history.isTrue(number) && !history.timeline(number).isOrdered()) {
+      if (history.isTrue(number) && mayHaveTwin(history.timeline(number), wanted)) {
         files.add(history.file(number));
       }
     }
     return files;
+  }
+
+  private static boolean mayHaveTwin(Timeline own, Lineage wanted) {
+    return !own.isOrdered()
+        || wanted.branches().stream()
+            .map(Position::timeline)
+            .anyMatch(other -> other.number() == own.number() && !other.equals(own));
   }
 
   /** Returns the ancestors whose own history file belongs to a twin, oldest first. */
@@ -81,10 +92,7 @@ public final class TwinTimelines {
     List<Timeline> twins = new ArrayList<>();
     for (Position branch : history.lineage(timeline).branches()) {
       Timeline ancestor = branch.timeline();
-      if (ancestor.isOrdered()
-          && ancestor.number() >= checked
-          && !history.text(ancestor.number()).contains(HistoryFileTimelineIds.line(ancestor))
-          && history.isTrue(ancestor.number())) {
+      if (ancestor.number() >= checked && hasFileOfTwin(ancestor)) {
         twins.add(ancestor);
       }
     }
@@ -92,6 +100,18 @@ public final class TwinTimelines {
       checked = timeline;
     }
     return twins;
+  }
+
+  /**
+   * An ordered timeline's file has its ID from the start. The file of any other gets it later, so a
+   * copy without an ID, as an archive holds it, proves nothing.
+   */
+  private boolean hasFileOfTwin(Timeline ancestor) throws IOException {
+    int number = ancestor.number();
+    String text = history.text(number);
+    return !text.contains(HistoryFileTimelineIds.line(ancestor))
+        && (ancestor.isOrdered() || HistoryFileTimelineIds.read(text).containsKey(number))
+        && history.isTrue(number);
   }
 
   /** Returns whether another node's history file for this number belongs to a twin of ours. */

@@ -53,7 +53,7 @@ final class Attaching {
     Optional<Postmaster> running = instance.postmaster();
     Optional<Position> closedEnd = running.flatMap(notes::closedEnd);
     if (running.isPresent() && closedEnd.isPresent()) {
-      List<Path> files = unreached(closedEnd);
+      List<Path> files = unreached(order, closedEnd);
       return files.isEmpty()
           ? withoutSession(order, upstream.get(), running.get(), closedEnd.get())
           : forget(files, deadline);
@@ -75,7 +75,7 @@ final class Attaching {
     List<Path> files =
         settled.isEmpty()
             ? List.of()
-            : unreached(WalEnd.at(instance.directory(), settled.get(), state));
+            : unreached(order, WalEnd.at(instance.directory(), settled.get(), state));
     if (!files.isEmpty()) {
       return forget(files, deadline);
     }
@@ -93,11 +93,11 @@ final class Attaching {
     return new OwnedSettings(instance).put(settings, deadline);
   }
 
-  private List<Path> unreached(Optional<Position> end) throws IOException {
+  private List<Path> unreached(Attach order, Optional<Position> end) throws IOException {
     return end.isEmpty()
         ? List.of()
         : new TwinTimelines(instance.directory().history())
-            .unreached(end.get().timeline().number());
+            .unreached(end.get().timeline().number(), order.lineage());
   }
 
   /**
@@ -114,7 +114,7 @@ final class Attaching {
       DurableFiles.delete(file);
     }
     return EffectOutcome.failed(
-        "it knew of a timeline that was begun by hand; PostgreSQL starts again without it");
+        "it knew of a timeline that a promotion by hand has made ambiguous; PostgreSQL starts again without it");
   }
 
   /** Attaches a standby that accepts no sessions before it has heard from its primary. */

@@ -3,6 +3,7 @@ package dev.primacy.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.DurabilityRule;
+import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.Timeline;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Detach;
@@ -66,6 +67,6 @@ class BlockedReplayIT {
     c.does(new Detach());
     c.does(PROMOTION);
     String name = b.admission(14).applicationName();
-    b.does(new Attach(new ObservedServer.Upstream(c.address(), name), 14));
+    b.does(new Attach(new ObservedServer.Upstream(c.address(), name), 14, Lineage.FIRST));
   }
 }

@@ -3,6 +3,7 @@ package dev.primacy.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.DurabilityRule;
+import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Timeline;
 import dev.primacy.core.node.LocalEffect.Attach;
@@ -65,7 +66,7 @@ class ClosedStandbyIT {
       restart(b);
       assertThat(b.standby().isDetached()).isTrue();
       assertThat(b.standby().end()).isEqualTo(before.end());
-      b.does(new Attach(upstream, 102));
+      b.does(new Attach(upstream, 102, Lineage.FIRST));
       assertThat(b.facts().server())
           .isInstanceOfSatisfying(
               Unresponsive.class, s -> assertThat(s.following()).hasValue(upstream));
@@ -120,7 +121,9 @@ class ClosedStandbyIT {
     Timeline wanted = new Timeline(3, 17);
     b.does(new Promote(wanted, 18, DurabilityRule.NONE_REQUIRED));
     assertThat(b.primary().lineage().current()).isEqualTo(wanted);
-    c.does(new Attach(new Upstream(b.address(), c.admission(103).applicationName()), 103));
+    c.does(
+        new Attach(
+            new Upstream(b.address(), c.admission(103).applicationName()), 103, Lineage.FIRST));
     TestCluster.await().until(() -> c.facts().server() instanceof Standby s && s.receiving());
   }
 

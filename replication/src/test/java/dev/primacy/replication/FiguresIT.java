@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.Epoch;
+import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.Timeline;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Detach;
@@ -76,7 +77,7 @@ class FiguresIT {
     ObservedServer.Upstream upstream =
         new ObservedServer.Upstream(next.address(), old.admission(1000 + round).applicationName());
     long began = System.nanoTime();
-    timed("Attach", () -> old.does(new Attach(upstream, 1000 + round)));
+    timed("Attach", () -> old.does(new Attach(upstream, 1000 + round, Lineage.FIRST)));
     next.does(new WriteMarker(new Epoch(round), next.node, round));
     Epoch epoch = new Epoch(round);
     TestCluster.await().until(() -> next.primary().marker().equals(epoch));

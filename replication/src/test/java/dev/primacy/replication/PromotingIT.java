@@ -241,7 +241,7 @@ class PromotingIT {
     }
     c.does(new Promote(new Timeline(2, 4711), 13, DurabilityRule.NONE_REQUIRED));
     String name = b.admission(14).applicationName();
-    b.does(new Attach(new ObservedServer.Upstream(c.address(), name), 14));
+    b.does(new Attach(new ObservedServer.Upstream(c.address(), name), 14, Lineage.FIRST));
     TestCluster.await().until(() -> b.standby().receiving());
   }
 
@@ -251,7 +251,7 @@ class PromotingIT {
     TestServer c = cluster.standby("c", a, 12);
     b.does(new Detach());
     String name = b.admission(14).applicationName();
-    b.does(new Attach(new ObservedServer.Upstream(c.address(), name), 14));
+    b.does(new Attach(new ObservedServer.Upstream(c.address(), name), 14, Lineage.FIRST));
     TestCluster.await()
         .until(() -> b.sql("select max(status) from pg_stat_wal_receiver").equals("streaming"));
     b.sql("select pg_wal_replay_pause()");

@@ -2,6 +2,7 @@ package dev.primacy.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Clone;
@@ -42,7 +43,7 @@ class RemovedWalIT {
     removeWal();
     long number = cluster.number();
     String name = b.admission(number).applicationName();
-    b.does(new Attach(new ObservedServer.Upstream(a.address(), name), number));
+    b.does(new Attach(new ObservedServer.Upstream(a.address(), name), number, Lineage.FIRST));
     TestCluster.await().until(() -> b.log().contains("has already been removed"));
     TestCluster.await().until(() -> b.standby().lacksWal());
     TestCluster.await().until(() -> b.standby().end().lsn().isBefore(a.primary().oldestWal()));

@@ -1,6 +1,7 @@
 package dev.primacy.replication;
 
 import dev.primacy.core.cluster.DurabilityRule;
+import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
 import dev.primacy.core.node.LocalEffect.LoadRule;
@@ -146,7 +147,8 @@ final class TestCluster implements AutoCloseable {
   static void attach(TestServer standby, TestServer primary, long number) {
     String name = standby.admission(number).applicationName();
     long began = System.nanoTime();
-    standby.does(new Attach(new ObservedServer.Upstream(primary.address(), name), number));
+    standby.does(
+        new Attach(new ObservedServer.Upstream(primary.address(), name), number, Lineage.FIRST));
     await()
         .until(() ->
             primary

@@ -19,34 +19,79 @@ import dev.primacy.postgres.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Tests nodes whose timeline 2 was begun by hand, at the same position as the ordered one. */
+/** Tests nodes whose timeline 2 was begun by hand, at the same position as the cluster's own. */
 @ExtendWith(OrdinaryUser.class)
 class TwinTimelinesIT {
   @Test
   void aStandbyThatChangedFromOneTwinToTheOtherIsDiverged() throws Exception {
     try (TestCluster cluster = new TestCluster()) {
-      TestServer ordered = promote(cluster.detached("a"), 2);
-      TestServer byHand = promoteByHand(cluster.detached("b"));
+      assertChangeOfTwinIsNoticed(cluster, promote(cluster.detached("a"), 2), s -> promote(s, 3));
+    }
+  }
+
+  /** A failover may choose a node that was promoted by hand. */
+  @Test
+  void itIsAlsoDivergedIfBothTwinsWereBegunByHand() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      assertChangeOfTwinIsNoticed(
+          cluster, promoteByHand(cluster.detached("a")), s -> promote(s, 3));
+    }
+  }
+
+  @Test
+  void itIsAlsoDivergedIfTheNextTimelineWasBegunByHand() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      assertChangeOfTwinIsNoticed(
+          cluster, promote(cluster.detached("a"), 2), TwinTimelinesIT::promoteByHand);
+    }
+  }
+
+  private static void assertChangeOfTwinIsNoticed(
+      TestCluster cluster, TestServer chosen, ThrowingConsumer<TestServer> promotion)
+      throws IOException, SQLException {
+    TestServer byHand = promoteByHand(cluster.detached("b"));
+    TestServer standby = cluster.detached("c");
+    standby.does(
+        new Attach(new ObservedServer.Upstream(byHand.address(), "c_21"), 21, Lineage.FIRST));
+    run(chosen, "create table public.t as select 1 as n");
+    run(byHand, "create table public.t as select 9 as n");
+    TestCluster.await().ignoreExceptions().until(() -> rows(standby).equals("9"));
+    stopInNextSegment(chosen);
+    stopInNextSegment(byHand);
+    standby.does(new Detach());
+    chosen.does(new StartDetached());
+    promotion.accept(chosen);
+    run(chosen, "create table public.later ()");
+
+    TestCluster.attach(standby, chosen, 22);
+
+    TestCluster.await()
+        .until(() -> standby.sql("select to_regclass('public.later') is null").equals("f"));
+    assertThat(rows(standby)).as("PostgreSQL notices nothing").isNotEqualTo(rows(chosen));
+    assertThat(chosen.primary().lineage().contains(standby.standby().end())).isFalse();
+  }
+
+  /** PostgreSQL archives the file at once, before an agent has added the ID. */
+  @Test
+  void aFileWithoutIdOfATimelineBegunByHandIsNoTwin() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestServer chosen = promoteByHand(cluster.detached("a"));
       TestServer standby = cluster.detached("c");
-      standby.does(new Attach(new ObservedServer.Upstream(byHand.address(), "c_21"), 21));
-      run(ordered, "create table public.t as select 1 as n");
-      run(byHand, "create table public.t as select 9 as n");
-      TestCluster.await().ignoreExceptions().until(() -> rows(standby).equals("9"));
-      stopInNextSegment(ordered);
-      stopInNextSegment(byHand);
-      standby.does(new Detach());
-      startOnTimeline3(ordered);
-      run(ordered, "create table public.later ()");
+      String archived =
+          Files.readString(chosen.config.directory().history().file(2)).replaceAll("#.*\n", "");
+      chosen.stopCleanly();
+      startOnTimeline3(chosen);
+      TestCluster.attach(standby, chosen, 22);
+      TestCluster.await().until(() -> standby.standby().end().timeline().number() == 3);
 
-      TestCluster.attach(standby, ordered, 22);
+      DurableFiles.write(standby.config.directory().history().file(2), archived);
+      standby.restartAgent();
 
-      TestCluster.await()
-          .until(() -> standby.sql("select to_regclass('public.later') is null").equals("f"));
-      assertThat(rows(standby)).as("PostgreSQL notices nothing").isNotEqualTo(rows(ordered));
-      assertThat(ordered.primary().lineage().contains(standby.standby().end())).isFalse();
+      assertThat(standby.standby().lineage()).isEqualTo(chosen.primary().lineage());
     }
   }
 
@@ -54,11 +99,12 @@ class TwinTimelinesIT {
   void aStandbyThatOnlyHeardOfATwinIsNotDiverged() throws Exception {
     try (TestCluster cluster = new TestCluster()) {
       TestServer ordered = promote(cluster.detached("a"), 2);
-      TestServer standby = standbyThatHeardOfATwin(cluster);
+      TestServer standby = standbyThatHeardOf(promoteByHand(cluster.detached("b")), cluster);
       ordered.stopCleanly();
       startOnTimeline3(ordered);
 
-      standby.refuses(new Attach(new ObservedServer.Upstream(ordered.address(), "c_22"), 22));
+      standby.refuses(
+          new Attach(new ObservedServer.Upstream(ordered.address(), "c_22"), 22, Lineage.FIRST));
       standby.does(new StartDetached());
       TestCluster.attach(standby, ordered, 22);
 
@@ -68,10 +114,32 @@ class TwinTimelinesIT {
   }
 
   @Test
+  void neitherIsOneThatOnlyHeardOfAnOrderedTwin() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestServer chosen = promoteByHand(cluster.detached("a"));
+      TestServer standby = standbyThatHeardOf(promote(cluster.detached("b"), 2), cluster);
+      chosen.stopCleanly();
+      startOnTimeline3(chosen);
+      Lineage lineage = chosen.primary().lineage();
+
+      Attach attach =
+          new Attach(new ObservedServer.Upstream(chosen.address(), "c_22"), 22, lineage);
+      if (!standby.local.perform(attach)) {
+        standby.does(new StartDetached());
+        standby.does(attach);
+      }
+
+      TestCluster.await().until(() -> standby.standby().end().timeline().number() == 3);
+      assertThat(standby.standby().lineage()).isEqualTo(lineage);
+    }
+  }
+
+  @Test
   void aStandbyThatHeardOfATwinCanBePromotedIfItsNextUpstreamNeverAnswers() throws Exception {
     try (TestCluster cluster = new TestCluster()) {
-      TestServer standby = standbyThatHeardOfATwin(cluster);
-      Attach toLostHost = new Attach(new ObservedServer.Upstream("127.0.0.1:1", "c_22"), 22);
+      TestServer standby = standbyThatHeardOf(promoteByHand(cluster.detached("b")), cluster);
+      Attach toLostHost =
+          new Attach(new ObservedServer.Upstream("127.0.0.1:1", "c_22"), 22, Lineage.FIRST);
       if (!standby.local.perform(toLostHost)) {
         standby.does(new StartDetached());
         standby.does(toLostHost);
@@ -84,12 +152,11 @@ class TwinTimelinesIT {
     }
   }
 
-  private static TestServer standbyThatHeardOfATwin(TestCluster cluster)
+  private static TestServer standbyThatHeardOf(TestServer twin, TestCluster cluster)
       throws IOException, SQLException {
-    TestServer byHand = promoteByHand(cluster.detached("b"));
     TestServer standby = cluster.detached("c");
     Files.copy(
-        byHand.config.directory().history().file(2), standby.config.directory().history().file(2));
+        twin.config.directory().history().file(2), standby.config.directory().history().file(2));
     TestCluster.await()
         .until(() ->
             standby.log().contains("new target timeline is 2") && standby.standby().settled());

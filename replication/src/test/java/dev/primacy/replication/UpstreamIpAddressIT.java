@@ -2,6 +2,7 @@ package dev.primacy.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.monitor.HostNames;
@@ -26,7 +27,7 @@ class UpstreamIpAddressIT {
       ObservedServer.Upstream upstream =
           new ObservedServer.Upstream("a.invalid:" + primary.config.listen().port(), "b_11");
 
-      standby.does(new LocalEffect.Attach(upstream, 11));
+      standby.does(new LocalEffect.Attach(upstream, 11, Lineage.FIRST));
       assertThat(standby.sql("show primary_conninfo")).contains("hostaddr='127.0.0.2'");
       ip = "127.0.0.1";
 

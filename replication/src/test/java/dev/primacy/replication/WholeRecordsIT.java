@@ -3,6 +3,7 @@ package dev.primacy.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.DurabilityRule;
+import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.Timeline;
@@ -209,7 +210,8 @@ class WholeRecordsIT {
   private void follow(TestServer follower, TestServer next) {
     long grant = cluster.number();
     String name = follower.admission(grant).applicationName();
-    Attach attach = new Attach(new ObservedServer.Upstream(next.address(), name), grant);
+    Attach attach =
+        new Attach(new ObservedServer.Upstream(next.address(), name), grant, Lineage.FIRST);
     TestCluster.await()
         .until(() -> {
           if (follower.facts().server() instanceof ObservedServer.Down) {

@@ -2,6 +2,7 @@ package dev.primacy.core.node;
 
 import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.Epoch;
+import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Timeline;
 
@@ -51,8 +52,10 @@ public sealed interface LocalEffect {
    * directory.
    *
    * @param token the grant's number
+   * @param lineage the primary's history
    */
-  record Attach(ObservedServer.Upstream upstream, long token) implements LocalEffect {}
+  record Attach(ObservedServer.Upstream upstream, long token, Lineage lineage)
+      implements LocalEffect {}
 
   /**
    * Promotes a detached standby. It first writes the history files that make the server begin

@@ -51,7 +51,7 @@ final class StandbySteps {
     }
     long token = goal.grant().number();
     return now.memory().token() == token
-        ? new Do(new Attach(wanted, token))
+        ? new Do(new Attach(wanted, token, goal.followLimit().lineage()))
         : new Remember(now.memory().branding(now.facts().token(), token));
   }
 

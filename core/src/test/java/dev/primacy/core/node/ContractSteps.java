@@ -3,6 +3,7 @@ package dev.primacy.core.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.DurabilityRule;
+import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.SyncStandbyGrant;
 import dev.primacy.core.cluster.Timeline;
@@ -78,7 +79,7 @@ abstract class ContractSteps {
   void attach(SyncStandbyGrant grant, String primary) {
     String name = grant.applicationName();
     ObservedServer.Upstream upstream = new ObservedServer.Upstream(world.address(primary), name);
-    perform(grant.node().name(), new Attach(upstream, grant.number()));
+    perform(grant.node().name(), new Attach(upstream, grant.number(), Lineage.FIRST));
     world.await(
         name + " streams",
         () ->

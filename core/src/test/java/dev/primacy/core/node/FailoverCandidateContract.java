@@ -3,6 +3,7 @@ package dev.primacy.core.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.DurabilityRule;
+import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.SyncStandbyGrant;
@@ -106,7 +107,7 @@ public abstract class FailoverCandidateContract extends ContractSteps {
     Commit commit = acknowledgedBy(hold);
     detach("b");
     b = new SyncStandbyGrant(new NodeId("b"), number());
-    perform("b", new Attach(upstream(), b.number()));
+    perform("b", new Attach(upstream(), b.number(), Lineage.FIRST));
     world.await("b receives", () -> standby("b").receiving());
     world.await("b shows the row", () -> world.shows("b", commit));
   }
@@ -116,12 +117,12 @@ public abstract class FailoverCandidateContract extends ContractSteps {
     Commit commit = acknowledgedBy(Hold.DELAYED);
     ObservedServer.Standby recruit = detach("b");
     b = new SyncStandbyGrant(new NodeId("b"), number());
-    perform("b", new Attach(upstream(), b.number()));
+    perform("b", new Attach(upstream(), b.number(), Lineage.FIRST));
     world.pass(LONG);
     assertThat(standby("b").receiving()).isFalse();
     // The next failover loses nothing either: the standby's end is known as well as before.
     assertThat(detach("b").end()).isEqualTo(recruit.end());
-    perform("b", new Attach(upstream(), b.number()));
+    perform("b", new Attach(upstream(), b.number(), Lineage.FIRST));
     world.releaseReplay("b");
     world.await("b shows the row", () -> world.shows("b", commit));
     load("a", DurabilityRule.any(1, List.of(b)));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.Epoch;
+import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.SyncStandbyGrant;
@@ -270,7 +271,11 @@ public abstract class PostgresContract extends ContractSteps {
     assertThat(primary("b").lineage().contains(more)).isFalse();
     // An agent must never do this. The test shows what would happen.
     perform(
-        "a", new Attach(new ObservedServer.Upstream(world.address("b"), a.applicationName()), 1));
+        "a",
+        new Attach(
+            new ObservedServer.Upstream(world.address("b"), a.applicationName()),
+            1,
+            Lineage.FIRST));
     Commit lost = acknowledged(world.commit("b", SMALL));
     ObservedServer.Walsender liar = primary("b").walsender(a.applicationName()).orElseThrow();
     assertThat(liar.flushed()).isGreaterThan(primary("b").flushed());
@@ -341,7 +346,9 @@ public abstract class PostgresContract extends ContractSteps {
     again(
         "b",
         new Attach(
-            new ObservedServer.Upstream(world.address("a"), b.applicationName()), b.number()));
+            new ObservedServer.Upstream(world.address("a"), b.applicationName()),
+            b.number(),
+            Lineage.FIRST));
     again("a", new LoadRule(number(), rule));
     again("a", new WriteMarker(new Epoch(1), new NodeId("a"), 17));
     world.await("the marker is acknowledged", () -> primary("a").marker().number() == 1);

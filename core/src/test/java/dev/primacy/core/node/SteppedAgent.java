@@ -227,7 +227,7 @@ final class SteppedAgent {
       case LocalEffect.StopCleanly _ -> "stops it cleanly";
       case LocalEffect.Checkpoint _ -> "has it write a checkpoint";
       case LocalEffect.Detach _ -> "detaches it";
-      case LocalEffect.Attach(var upstream, _) ->
+      case LocalEffect.Attach(var upstream, _, _) ->
           "attaches it to %s as %s".formatted(upstream.address(), upstream.applicationName());
       case LocalEffect.Promote(var timeline, long number, _) ->
           "promotes it to timeline %s with rule %d".formatted(timeline, number);

@@ -147,7 +147,7 @@ final class SceneNode {
       case LocalEffect.StopCleanly _ -> "stops cleanly";
       case LocalEffect.Checkpoint _ -> "writes a checkpoint";
       case LocalEffect.Detach _ -> "detaches";
-      case LocalEffect.Attach(var upstream, _) -> "attaches as " + upstream.applicationName();
+      case LocalEffect.Attach(var upstream, _, _) -> "attaches as " + upstream.applicationName();
       case LocalEffect.Promote(var timeline, _, _) -> "promotes to timeline " + timeline;
       case LocalEffect.LoadRule(_, var rule) -> "loads " + rule;
       case LocalEffect.WriteMarker(var epoch, _, _) -> "writes marker " + epoch;

@@ -226,7 +226,7 @@ final class SceneServer implements LocalServer {
         upstream = Optional.empty();
         receiving = false;
       }
-      case LocalEffect.Attach(var to, long token) -> {
+      case LocalEffect.Attach(var to, long token, _) -> {
         wal = wal.map(w -> w.branded(token));
         upstream = Optional.of(to);
         pass(0);

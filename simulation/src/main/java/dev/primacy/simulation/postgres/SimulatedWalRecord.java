@@ -141,14 +141,13 @@ public final class SimulatedWalRecord {
 
   /**
    * Returns the history that the agent reports if {@code next} of a later timeline follows this
-   * record. It notices if this record is on a twin of one of that timeline's ordered ancestors.
+   * record. It notices if this record is on a twin of one of that timeline's ancestors.
    */
   private Lineage lineageOn(SimulatedWalRecord next) {
     boolean throughTwin =
         next.lineage.branches().stream()
             .map(Position::timeline)
-            .anyMatch(
-                t -> t.isOrdered() && t.number() == timeline().number() && !t.equals(timeline()));
+            .anyMatch(t -> t.number() == timeline().number() && !t.equals(timeline()));
     return throughTwin
         ? lineage.forkedAt(lsn(), new Timeline(next.timeline().number(), timeline().id()))
         : next.lineage;
