@@ -115,9 +115,11 @@ final class SimulatedStartupProcess {
 
   /**
    * Called when a new stream begins. Until WAL arrives, the received position is known only up to
-   * the start of the segment.
+   * the start of the segment. The first reply names the replayed position (walreceiver.c), so it
+   * has no part of a record from an earlier stream.
    */
   void attachedAnew() {
+    disk.partBytes = 0;
     receivedSince = false;
     lacksWal = false;
   }
