@@ -181,6 +181,11 @@ final class SteppedAgent {
     return say(step, controller.memory());
   }
 
+  /** Returns the next step itself, without saving or doing anything. */
+  NodeControllerResult next(LocalFacts facts) {
+    return controller.next(facts, now);
+  }
+
   AgentMemory memory() {
     return controller.memory();
   }

@@ -1,0 +1,35 @@
+package dev.primacy.postgres;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.cluster.Lineage;
+import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.cluster.Timeline;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class TwinTimelinesTest {
+  @TempDir private Path wal;
+
+  /** Giving up a file restarts the server, which a standby that merely lags must be spared. */
+  @Test
+  void anUnreachedOrderedTimelineIsGivenUpOnlyIfThePrimaryHasItsTwin() throws IOException {
+    HistoryFiles history = new HistoryFiles(wal);
+    Timeline ordered = new Timeline(2, 4702);
+    Files.writeString(history.file(2), HistoryFileTimelineIds.line(ordered) + "1\t0/100\tx\n");
+    TwinTimelines twins = new TwinTimelines(history);
+
+    assertThat(twins.unreached(1, through(ordered))).isEmpty();
+    assertThat(twins.unreached(1, through(new Timeline(2, Long.MAX_VALUE))))
+        .containsExactly(history.file(2));
+  }
+
+  private static Lineage through(Timeline second) {
+    return Lineage.FIRST
+        .forkedAt(Lsn.parse("0/100"), second)
+        .forkedAt(Lsn.parse("0/200"), new Timeline(3, 4703));
+  }
+}
