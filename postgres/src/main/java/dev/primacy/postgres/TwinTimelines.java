@@ -37,7 +37,7 @@ public final class TwinTimelines {
       return;
     }
     int twin = twins.getFirst().number();
-    // Its first record is the same as on other nodes, so a hash of it would not tell them apart.
+    // It takes the twin's ID. A hash of its own first record would be the same as on other nodes.
     Timeline own = new Timeline(timeline, history.timeline(twin).id());
     StringBuilder text = new StringBuilder(HistoryFileTimelineIds.upTo(twin, history.text(twin)));
     for (HistoryFiles.Fork fork : history.forks(timeline)) {

@@ -114,7 +114,8 @@ final class Attaching {
       DurableFiles.delete(file);
     }
     return EffectOutcome.failed(
-        "it knew of a timeline that a promotion by hand has made ambiguous; PostgreSQL starts again without it");
+        "it had the history file of a timeline that may not be the primary's; PostgreSQL starts"
+            + " again without that file, and keeps all its WAL");
   }
 
   /** Attaches a standby that accepts no sessions before it has heard from its primary. */
