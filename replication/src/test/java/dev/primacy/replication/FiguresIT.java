@@ -10,6 +10,7 @@ import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.LocalEffect.Promote;
+import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.LocalEffect.WriteMarker;
@@ -73,11 +74,19 @@ class FiguresIT {
     timed("Promote", () -> next.does(promote));
     timed("StartDetached", () -> old.does(new StartDetached()));
     TestCluster.await().until(() -> old.standby().settled());
-    assertThat(next.primary().lineage().contains(old.standby().end())).isTrue();
+    Lineage history = next.primary().lineage();
+    // Even an idle primary writes WAL that it has not sent yet: a query that sets hint bits is
+    // enough.
+    if (!history.contains(old.standby().end())) {
+      timed("Rewind", () -> old.does(new Rewind(next.address(), cluster.number())));
+      old.does(new StartDetached());
+      TestCluster.await().until(() -> old.standby().settled());
+    }
+    assertThat(history.contains(old.standby().end())).isTrue();
     ObservedServer.Upstream upstream =
         new ObservedServer.Upstream(next.address(), old.admission(1000 + round).applicationName());
     long began = System.nanoTime();
-    timed("Attach", () -> old.does(new Attach(upstream, 1000 + round, Lineage.FIRST)));
+    timed("Attach", () -> old.does(new Attach(upstream, 1000 + round, history)));
     next.does(new WriteMarker(new Epoch(round), next.node, round));
     Epoch epoch = new Epoch(round);
     TestCluster.await().until(() -> next.primary().marker().equals(epoch));
