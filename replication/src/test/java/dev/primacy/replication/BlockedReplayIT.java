@@ -6,7 +6,6 @@ import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.Timeline;
 import dev.primacy.core.node.LocalEffect.Attach;
-import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.ObservedServer;
 import java.io.IOException;
@@ -62,9 +61,7 @@ class BlockedReplayIT {
   private void followsWhileBlocked(HeldReplay held) throws Exception {
     TestServer c = cluster.standby("c", a, 12);
     held.readWhatIsDropped(b, a);
-    b.does(new Detach());
-    TestCluster.await().until(() -> !c.standby().end().lsn().isBefore(b.standby().end().lsn()));
-    c.does(new Detach());
+    TestCluster.detachInOrder(b, c);
     c.does(PROMOTION);
     String name = b.admission(14).applicationName();
     b.does(new Attach(new ObservedServer.Upstream(c.address(), name), 14, Lineage.FIRST));

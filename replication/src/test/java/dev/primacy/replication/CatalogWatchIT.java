@@ -102,7 +102,7 @@ class CatalogWatchIT {
     TestServer third = cluster.standby("c", primary, 12);
     third.restartAgent(withPasswordFile(third, "mistyped"));
     TestCluster.await().until(() -> third.facts().trouble().isPresent());
-    third.does(new Detach());
+    TestCluster.detachInOrder(standby, third);
     third.does(new Promote(NINTH, 13, DurabilityRule.NONE_REQUIRED));
     TestCluster.attach(standby, third, 14);
     TestCluster.await()
@@ -116,7 +116,7 @@ class CatalogWatchIT {
     TestServer third = cluster.standby("c", primary, 12);
     third.restartAgent(withPasswordFile(third, "mistyped"));
     TestCluster.await().until(() -> third.facts().trouble().isPresent());
-    third.does(new Detach());
+    TestCluster.detachInOrder(standby, third);
     third.does(new Promote(NINTH, 13, DurabilityRule.NONE_REQUIRED));
     awaitPassword(third, "mistyped");
     TestCluster.attach(standby, third, 14);

@@ -65,7 +65,7 @@ class ClosedStandbyIT {
       Standby before = b.standby();
       restart(b);
       assertThat(b.standby().isDetached()).isTrue();
-      assertThat(b.standby().end()).isEqualTo(before.end());
+      assertThat(b.standby().end()).isBetween(before.end(), a.primary().end());
       b.does(new Attach(upstream, 102, Lineage.FIRST));
       assertThat(b.facts().server())
           .isInstanceOfSatisfying(
@@ -97,9 +97,11 @@ class ClosedStandbyIT {
   @Test
   void standbysWithALockedCatalogBecomePrimaryAndFollow() throws Exception {
     TestServer c = cluster.standby("c", a, 102);
+    Lsn locked;
     try (SuperuserSession open = a.session()) {
       open.execute("begin");
       open.execute("lock table pg_authid");
+      locked = open.one("select pg_current_wal_insert_lsn()", row -> Lsn.parse(row.getString(1)));
       open.execute("select pg_switch_wal()"); // sends the lock to the standbys
       for (TestServer standby : List.of(b, c)) {
         TestCluster.await()
@@ -116,15 +118,18 @@ class ClosedStandbyIT {
           .until(
               () -> standby.facts().server() instanceof Standby s && s.replayed().equals(Lsn.ZERO));
     }
-    assertThat(b.standby().end()).isEqualTo(c.standby().end());
+    // The primary's last record may have reached only one of them.
+    TestServer next = b.standby().end().lsn().isBefore(c.standby().end().lsn()) ? c : b;
+    TestServer follower = next.equals(b) ? c : b;
+    assertThat(follower.standby().end().lsn()).isGreaterThanOrEqualTo(locked);
 
     Timeline wanted = new Timeline(3, 17);
-    b.does(new Promote(wanted, 18, DurabilityRule.NONE_REQUIRED));
-    assertThat(b.primary().lineage().current()).isEqualTo(wanted);
-    c.does(
-        new Attach(
-            new Upstream(b.address(), c.admission(103).applicationName()), 103, Lineage.FIRST));
-    TestCluster.await().until(() -> c.facts().server() instanceof Standby s && s.receiving());
+    next.does(new Promote(wanted, 18, DurabilityRule.NONE_REQUIRED));
+    assertThat(next.primary().lineage().current()).isEqualTo(wanted);
+    Upstream upstream = new Upstream(next.address(), follower.admission(103).applicationName());
+    follower.does(new Attach(upstream, 103, Lineage.FIRST));
+    TestCluster.await()
+        .until(() -> follower.facts().server() instanceof Standby s && s.receiving());
   }
 
   private SuperuserSession openTransaction() throws SQLException {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.Lineage;
+import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.Timeline;
 import dev.primacy.core.node.LocalEffect.Attach;
@@ -205,7 +206,7 @@ class PromotingIT {
     b.does(new Detach());
     assertThat(b.standby().replayed()).isLessThan(b.standby().end().lsn());
     TestCluster.await().until(() -> b.standby().settled());
-    assertThat(b.standby().end().lsn().toString()).isEqualTo(end);
+    assertThat(b.standby().end().lsn()).isBetween(Lsn.parse(end), a.primary().flushed());
     b.does(promotion(new Timeline(2, 4711)));
     assertThat(b.sql("select count(*) from public.many")).isEqualTo("200000");
   }
@@ -233,12 +234,9 @@ class PromotingIT {
       writer.execute("create table public.few as select 1 as n");
     }
     String end = a.primary().flushed().toString();
-    for (TestServer standby : List.of(b, c)) {
-      TestCluster.await()
-          .until(
-              () -> standby.sql("select pg_last_wal_receive_lsn() >= '" + end + "'").equals("t"));
-      standby.does(new Detach());
-    }
+    TestCluster.await()
+        .until(() -> b.sql("select pg_last_wal_receive_lsn() >= '" + end + "'").equals("t"));
+    TestCluster.detachInOrder(b, c);
     c.does(new Promote(new Timeline(2, 4711), 13, DurabilityRule.NONE_REQUIRED));
     String name = b.admission(14).applicationName();
     b.does(new Attach(new ObservedServer.Upstream(c.address(), name), 14, Lineage.FIRST));

@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
+import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.ObservedServer;
@@ -157,6 +158,17 @@ final class TestCluster implements AutoCloseable {
                 .filter(ObservedServer.Walsender::streaming)
                 .isPresent());
     standby.print("streams", began);
+  }
+
+  /**
+   * Detaches two standbys so that the second holds all WAL of the first, and may be promoted. Even
+   * an idle primary writes WAL, so the order matters.
+   */
+  static void detachInOrder(TestServer follower, TestServer next) {
+    follower.does(new Detach());
+    await().until(() -> follower.standby().settled());
+    await().until(() -> !next.standby().end().lsn().isBefore(follower.standby().end().lsn()));
+    next.does(new Detach());
   }
 
   static ConditionFactory await() {

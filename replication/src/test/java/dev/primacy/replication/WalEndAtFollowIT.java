@@ -40,10 +40,8 @@ class WalEndAtFollowIT {
     TestServer first = cluster.primary("a");
     TestServer next = cluster.standby("b", first, 11);
     follower = cluster.standby("c", first, 12);
-    next.does(new Detach());
+    TestCluster.detachInOrder(follower, next);
     next.does(new Promote(THIRD, cluster.number(), DurabilityRule.NONE_REQUIRED));
-    follower.does(new Detach());
-    TestCluster.await().until(() -> follower.standby().settled());
     held = follower.standby().end();
     TestCluster.attach(follower, next, 13);
     TestCluster.await().until(() -> Files.exists(segment(THIRD)));
