@@ -28,12 +28,13 @@ final class BareSubscriber {
   private static final short INITIAL_WINDOW_SIZE = 4;
   private static final int WINDOW = 1 << 30;
   private static final int GRPC_PREFIX = 5;
+  private static final byte[] NOTHING = {};
 
   /** The newest epoch, and when it first arrived, in milliseconds since 1970. */
   record Informed(long epoch, long atMillis) {}
 
   private final SocketChannel socket;
-  private final ByteBuffer received = ByteBuffer.allocate(4096);
+  private byte[] partOfFrame = NOTHING;
   private volatile Informed informed = new Informed(0, 0);
 
   /**
@@ -79,9 +80,13 @@ final class BareSubscriber {
     return informed;
   }
 
-  /** Handles what has arrived. */
-  void read() throws IOException {
-    if (socket.read(received) < 0) {
+  /**
+   * Handles what has arrived.
+   *
+   * @param received a read buffer that all subscribers of a thread share
+   */
+  void read(ByteBuffer received) throws IOException {
+    if (socket.read(received.clear().put(partOfFrame)) < 0) {
       throw new EOFException("the manager hung up");
     }
     received.flip();
@@ -94,7 +99,8 @@ final class BareSubscriber {
       take(received.get(at + 3), received.get(at + 4), received.slice(at + HEADER, length));
       received.position(at + HEADER + length);
     }
-    received.compact();
+    partOfFrame = received.hasRemaining() ? new byte[received.remaining()] : NOTHING;
+    received.get(partOfFrame);
   }
 
   private void take(int type, int flags, ByteBuffer payload) throws IOException {

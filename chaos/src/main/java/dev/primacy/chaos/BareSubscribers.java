@@ -3,6 +3,7 @@ package dev.primacy.chaos;
 import dev.primacy.core.cluster.Address;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.channels.ClosedSelectorException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -18,6 +19,7 @@ final class BareSubscribers implements AutoCloseable {
   private static final int PER_ADDRESS = 100;
 
   private final Selector selector = Selector.open();
+  private final ByteBuffer received = ByteBuffer.allocateDirect(64 * 1024);
   private final List<SocketChannel> sockets = new ArrayList<>();
   private final List<BareSubscriber> readers = new ArrayList<>();
   private volatile Optional<IOException> failure = Optional.empty();
@@ -51,7 +53,7 @@ final class BareSubscribers implements AutoCloseable {
 
   private void read(SelectionKey key) {
     try {
-      ((BareSubscriber) key.attachment()).read();
+      ((BareSubscriber) key.attachment()).read(received);
     } catch (IOException e) {
       failure = Optional.of(e);
       key.cancel();

@@ -7,13 +7,9 @@ import dev.primacy.core.cluster.Address;
 import dev.primacy.tls.ConnectionLimit;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.Attributes;
-import io.grpc.Context;
-import io.grpc.Contexts;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -25,14 +21,15 @@ import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandler;
 import java.net.InetSocketAddress;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -55,7 +52,6 @@ final class ApiPort {
   // Of the whole process: a manager that waits for its group has a server of its own before.
   private static final EventLoopGroup ACCEPTORS = threads("api-accept", 1);
   private static final EventLoopGroup CONNECTIONS = threads("api", 2);
-  private static final Context.Key<ScheduledExecutorService> THREAD_OF_CALL = Context.key("thread");
 
   private ApiPort() {}
 
@@ -72,8 +68,7 @@ final class ApiPort {
             .bossEventLoopGroup(ACCEPTORS)
             .workerEventLoopGroup(CONNECTIONS)
             .channelFactory(() -> listener(limiter))
-            .addTransportFilter(limiter.afterHandshake())
-            .addTransportFilter(new ConnectionThread())
+            .addTransportFilter(limiter.afterHandshake(DataFrameInterceptor::prepare))
             .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
             .maxConnectionIdle(IDLE_MINUTES, TimeUnit.MINUTES)
             // Finds callers whose host is gone.
@@ -81,11 +76,13 @@ final class ApiPort {
             .maxInboundMessageSize(LONGEST_MESSAGE)
             .maxConcurrentCallsPerConnection(CALLS_PER_CONNECTION)
             .flowControlWindow(FLOW_CONTROL_WINDOW)
-            .permitKeepAliveTime(1, TimeUnit.SECONDS)
+            // A client may answer each message with a ping. gRPC resets its count of pings only
+            // when it sends data itself. With a limit, it would disconnect subscribers.
+            .permitKeepAliveTime(0, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
             .callExecutor(ApiPort::executor)
             // gRPC runs the last interceptor first.
-            .intercept(new ConnectionThread())
+            .intercept(new DataFrameInterceptor())
             .intercept(new OrderLog(history))
             .intercept(new ControlCharacterFilter());
     return tls.isPresent() ? builder.intercept(new CallerCheck()) : builder;
@@ -102,30 +99,7 @@ final class ApiPort {
 
   /** Returns the thread that serves the connection of the current call. */
   static ScheduledExecutorService threadOfCall() {
-    return THREAD_OF_CALL.get();
-  }
-
-  /** Notes the thread of each connection, and passes it to the connection's calls. */
-  private static final class ConnectionThread extends ServerTransportFilter
-      implements ServerInterceptor {
-    private static final Attributes.Key<EventExecutor> KEY = Attributes.Key.create("thread");
-
-    @Override
-    public Attributes transportReady(Attributes transport) {
-      for (EventExecutor thread : CONNECTIONS) {
-        if (thread.inEventLoop()) {
-          return transport.toBuilder().set(KEY, thread).build();
-        }
-      }
-      throw new IllegalStateException("gRPC prepares a connection on a thread of its own");
-    }
-
-    @Override
-    public <Q, A> ServerCall.Listener<Q> interceptCall(
-        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-      Context context = Context.current().withValue(THREAD_OF_CALL, call.getAttributes().get(KEY));
-      return Contexts.interceptCall(context, call, headers, next);
-    }
+    return DataFrameInterceptor.ofCall().orElseThrow().thread();
   }
 
   private static EventLoopGroup threads(String name, int count) {
@@ -148,17 +122,18 @@ final class ApiPort {
         new ConnectionLimit("api", TopologyPublisher.MOST_SUBSCRIBERS, LOG::warn);
     // A handshake needs more memory than a subscriber, and no certificate.
     private final ConnectionLimit handshakes = new ConnectionLimit("api", LOG::warn);
-    private final Set<InetSocketAddress> strangers = ConcurrentHashMap.newKeySet();
+    private final Map<InetSocketAddress, Channel> inHandshake = new ConcurrentHashMap<>();
 
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // the listener cannot fail
     public void channelRead(ChannelHandlerContext context, Object accepted) {
       Channel connection = (Channel) accepted;
       if (connection.remoteAddress() instanceof InetSocketAddress caller && accepts(caller)) {
+        inHandshake.put(caller, connection);
         connection
             .closeFuture()
             .addListener(_ -> {
-              handshakeEnded(caller);
+              handshakeEnded(caller, connection);
               all.closed(caller);
             });
         context.fireChannelRead(connection);
@@ -168,30 +143,43 @@ final class ApiPort {
     }
 
     private boolean accepts(InetSocketAddress caller) {
-      if (strangers.contains(caller) || !handshakes.accepts(caller)) {
+      if (inHandshake.containsKey(caller) || !handshakes.accepts(caller)) {
         return false;
       }
       if (!all.accepts(caller)) {
         handshakes.closed(caller);
         return false;
       }
-      return strangers.add(caller);
+      return true;
     }
 
-    private void handshakeEnded(InetSocketAddress caller) {
-      if (strangers.remove(caller)) {
+    private void handshakeEnded(InetSocketAddress caller, Channel connection) {
+      if (inHandshake.remove(caller, connection)) {
         handshakes.closed(caller);
       }
     }
 
-    ServerTransportFilter afterHandshake() {
+    /**
+     * @param prepare gets the context of the connection's HTTP/2 handler, and returns its
+     *     attributes
+     */
+    ServerTransportFilter afterHandshake(
+        BiFunction<ChannelHandlerContext, Attributes, Attributes> prepare) {
       return new ServerTransportFilter() {
         @Override
         public Attributes transportReady(Attributes transport) {
-          if (transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress caller) {
-            handshakeEnded(caller);
+          if (!(transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
+              instanceof InetSocketAddress caller)) {
+            return transport;
           }
-          return transport;
+          // If this connection has closed, the entry is missing, or that of a newer connection. A
+          // newer one on this thread has no handler yet, because the thread is still here.
+          Optional<ChannelHandlerContext> http2 =
+              Optional.ofNullable(inHandshake.get(caller))
+                  .map(connection -> connection.pipeline().context(Http2ConnectionHandler.class))
+                  .filter(context -> context.executor().inEventLoop());
+          http2.ifPresent(context -> handshakeEnded(caller, context.channel()));
+          return http2.map(context -> prepare.apply(context, transport)).orElse(transport);
         }
       };
     }

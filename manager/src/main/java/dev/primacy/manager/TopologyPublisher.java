@@ -149,6 +149,7 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
             threadOfCall.get(), thread -> new TopologySender(thread, topologies, nanoTime))
         .add(
             (ServerCallStreamObserver<WatchTopologyResponse>) answer,
+            DataFrameInterceptor.ofCall(),
             feed,
             () -> heartbeat(status),
             room::release);

@@ -8,6 +8,7 @@ import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.control.TopologySubscriber;
 import dev.primacy.wire.TopologyMapper;
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,8 +52,6 @@ final class TopologySender {
   // Agents share the thread. Their messages wait for at most so many subscribers, or this long.
   static final int BATCH = 50;
   private static final long BATCH_NANOS = Duration.ofMillis(5).toNanos();
-  // A subscriber with more unsent bytes gets nothing new.
-  private static final int UNSENT_BYTES = 1024;
 
   private final ScheduledExecutorService thread;
   private final SortedMap<ClusterId, ClusterTopology> topologies;
@@ -75,7 +74,7 @@ final class TopologySender {
   private record Heartbeat(Supplier<TopologyHeartbeat> message, long latestNanos) {}
 
   /** What a subscriber is sent, and its state afterwards. */
-  private record Update(List<WatchTopologyResponse> messages, TopologySubscriber after) {}
+  private record Update(SubscriberStream.Messages messages, TopologySubscriber after) {}
 
   /**
    * @param topologies the newest states, which another thread changes
@@ -96,11 +95,12 @@ final class TopologySender {
    * @param onLeaving runs once, when the subscriber is gone
    */
   void add(
-      ServerCallStreamObserver<WatchTopologyResponse> stream,
+      ServerCallStreamObserver<WatchTopologyResponse> call,
+      Optional<DataFrameWriter> frames,
       TopologySubscriber feed,
       Supplier<TopologyHeartbeat> heartbeat,
       Runnable onLeaving) {
-    Subscriber subscriber = new Subscriber(stream, feed, onLeaving);
+    Subscriber subscriber = new Subscriber(call, frames, feed, onLeaving);
     thread.execute(() -> {
       subscribers.add(subscriber);
       new Updates(Optional.of(heartbeat)).sendTo(subscriber);
@@ -138,8 +138,7 @@ final class TopologySender {
     thread.execute(() -> {
       for (Subscriber subscriber : List.copyOf(subscribers)) {
         if (subscriber.feed.sent().containsKey(cluster)) {
-          subscriber.leave();
-          subscriber.stream.onError(why);
+          subscriber.disconnect(why);
         }
       }
     });
@@ -242,10 +241,15 @@ final class TopologySender {
         Update update =
             ofSame.computeIfAbsent(
                 subscriber.feed, feed -> ofEqual.computeIfAbsent(feed, this::update));
-        update.messages().forEach(subscriber.stream::onNext);
+        subscriber.stream.send(update.messages());
         subscriber.feed = update.after();
-      } catch (RuntimeException e) { // the others must still get theirs
-        LOG.error("a subscriber could not be sent the topology; this is a bug", e);
+      } catch (RuntimeException | OutOfMemoryError e) {
+        // The others must still get theirs. The JVM does not exit if only Netty's memory is full.
+        LOG.error("a subscriber could not be sent the topology, and is disconnected", e);
+        subscriber.disconnect(
+            Status.UNAVAILABLE
+                .withDescription("the manager could not send the topology; use another manager")
+                .asRuntimeException());
       }
     }
 
@@ -265,7 +269,7 @@ final class TopologySender {
                 WatchTopologyResponse.HEARTBEAT_FIELD_NUMBER,
                 heartbeat.get().get().toByteString()));
       }
-      return new Update(messages, after);
+      return new Update(new SubscriberStream.Messages(messages), after);
     }
   }
 
@@ -282,7 +286,7 @@ final class TopologySender {
 
   /** One subscriber's stream. */
   private final class Subscriber {
-    private final ServerCallStreamObserver<WatchTopologyResponse> stream;
+    private final SubscriberStream stream;
     private final Runnable onLeaving;
     private final AtomicBoolean resumeDue = new AtomicBoolean();
     private TopologySubscriber feed;
@@ -290,15 +294,15 @@ final class TopologySender {
     private boolean wasSkipped;
 
     Subscriber(
-        ServerCallStreamObserver<WatchTopologyResponse> stream,
+        ServerCallStreamObserver<WatchTopologyResponse> call,
+        Optional<DataFrameWriter> frames,
         TopologySubscriber feed,
         Runnable onLeaving) {
-      this.stream = stream;
+      this.stream = new SubscriberStream(call, frames);
       this.feed = feed;
       this.onLeaving = onLeaving;
-      stream.setOnReadyThreshold(UNSENT_BYTES);
-      stream.setOnCancelHandler(() -> thread.execute(this::leave));
-      stream.setOnReadyHandler(() -> {
+      call.setOnCancelHandler(() -> thread.execute(this::leave));
+      call.setOnReadyHandler(() -> {
         if (resumeDue.compareAndSet(false, true)) {
           thread.execute(this::resume);
         }
@@ -310,6 +314,11 @@ final class TopologySender {
       if (wasSkipped) {
         new Updates(Optional.empty()).sendTo(this);
       }
+    }
+
+    private void disconnect(RuntimeException why) {
+      leave();
+      stream.fail(why);
     }
 
     private void leave() {

@@ -71,12 +71,26 @@ final class TopologySenderTest {
     assertThat(streams).allMatch(stream -> stream.isDisconnected == stream.wasTold);
   }
 
+  @Test
+  void aSubscriberForWhichNoMemoryIsLeftDoesNotSilenceTheOthers() throws Exception {
+    subscribe(
+        1,
+        () -> {
+          throw new OutOfMemoryError("Cannot reserve direct buffer memory");
+        });
+    subscribe(1, () -> {});
+    publish();
+    await().until(() -> streams.getLast().wasTold);
+    assertThat(streams).extracting(stream -> stream.isDisconnected).containsExactly(true, false);
+  }
+
   private void subscribe(int count, Runnable onTopology)
       throws InterruptedException, ExecutionException {
     for (int i = 0; i < count; i++) {
       streams.add(new ReadyStream(onTopology));
       sender.add(
           streams.getLast(),
+          Optional.empty(),
           TopologySubscriber.of(Optional.empty(), new TreeMap<>()),
           TopologyHeartbeat::getDefaultInstance,
           () -> {});
