@@ -73,7 +73,12 @@ final class SubscriberStream {
     }
   }
 
+  /** Ends the call with an error, unless it has ended already. */
   void fail(RuntimeException why) {
-    call.onError(why);
+    try {
+      call.onError(why);
+    } catch (IllegalStateException _) {
+      // gRPC closes a call by itself if a message finds no memory, and has no way to ask for that.
+    }
   }
 }

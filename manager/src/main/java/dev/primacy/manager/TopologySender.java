@@ -245,7 +245,10 @@ final class TopologySender {
         subscriber.feed = update.after();
       } catch (RuntimeException | OutOfMemoryError e) {
         // The others must still get theirs. The JVM does not exit if only Netty's memory is full.
-        LOG.error("a subscriber could not be sent the topology, and is disconnected", e);
+        LOG.error(
+            "a subscriber could not be sent the topology, and is disconnected so that it asks"
+                + " another manager; no data is lost; if this repeats, restart this manager",
+            e);
         subscriber.disconnect(
             Status.UNAVAILABLE
                 .withDescription("the manager could not send the topology; use another manager")

@@ -7,13 +7,20 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.api.v1.WatchTopologyRequest;
+import dev.primacy.api.v1.WatchTopologyResponse;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.given.ClusterBuilder;
+import io.grpc.BindableService;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ServerCalls;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
@@ -22,6 +29,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -152,6 +160,51 @@ final class TopologyPublisherTest {
           .hasMessageContainingAll("RESOURCE_EXHAUSTED", "use another manager");
     }
     await().atMost(SOON).ignoreExceptions().untilAsserted(() -> subscribe(1));
+  }
+
+  /** gRPC closes the call by itself then, and refuses to close it again. */
+  @Test
+  void aSubscriberForWhichGrpcHasNoMemoryDoesNotSilenceTheOthers() throws Exception {
+    try (LoopbackServer tight = new LoopbackServer(failingOnceAt("too-much:1"));
+        WatchingClient first = new WatchingClient(tight.port(), Integer.MAX_VALUE)) {
+      first.awaitAddress("b.example:5432");
+      try (WatchingClient second = new WatchingClient(tight.port(), Integer.MAX_VALUE)) {
+        second.awaitAddress("b.example:5432");
+        change("too-much:1");
+        second.awaitAddress("too-much:1");
+        change("later:1");
+        second.awaitAddress("later:1");
+        assertThat(first.addresses()).containsExactly("b.example:5432");
+      }
+    }
+  }
+
+  /** Serves the publisher. The first message with this address finds no memory. */
+  private BindableService failingOnceAt(String address) {
+    var watch = TopologyServiceGrpc.getWatchMethod();
+    AtomicBoolean hasFailed = new AtomicBoolean();
+    var marshaller =
+        new MethodDescriptor.Marshaller<WatchTopologyResponse>() {
+          @Override
+          public InputStream stream(WatchTopologyResponse message) {
+            if (new String(message.toByteArray(), StandardCharsets.ISO_8859_1).contains(address)
+                && !hasFailed.getAndSet(true)) {
+              throw new OutOfMemoryError("Cannot reserve direct buffer memory");
+            }
+            return watch.streamResponse(message);
+          }
+
+          @Override
+          public WatchTopologyResponse parse(InputStream stream) {
+            return watch.parseResponse(stream);
+          }
+        };
+    return () ->
+        ServerServiceDefinition.builder(TopologyServiceGrpc.SERVICE_NAME)
+            .addMethod(
+                watch.toBuilder().setResponseMarshaller(marshaller).build(),
+                ServerCalls.asyncServerStreamingCall(publisher::watch))
+            .build();
   }
 
   private static LogStatus log() {
