@@ -3,7 +3,9 @@ package dev.primacy.chaos;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.localcluster.LocalCluster;
+import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -15,7 +17,7 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     description = {
       "Connects subscribers to the three managers, and measures how soon they learn of a new primary.",
-      "The time runs from when the leader proposes the confirmation, so it includes Raft's commit.",
+      "It counts from Raft's commit of the confirmation, and also from its proposal.",
       "Exit code 1: a subscriber was not told, or the managers began a failover."
     })
 final class TopologyBench extends OneClusterBench {
@@ -48,22 +50,24 @@ final class TopologyBench extends OneClusterBench {
         PlainSocketBroadcast.measure(half, PATIENCE));
     try (BareSubscribers all = new BareSubscribers()) {
       connect(cluster, all, epoch);
-      List<Long> delays = new ArrayList<>();
+      List<Long> sinceCommit = new ArrayList<>();
+      List<Long> sinceProposal = new ArrayList<>();
       for (int trial = 1; trial <= trials; trial++) {
         cluster.switchover(ground.standby(_ -> true));
         List<Long> informed = all.awaitEpoch(epoch + trial, PATIENCE);
         long _ = awaitWell(cluster);
         OperationRecord switchover = cluster.explain().getOperation();
-        List<Long> these =
-            informed.stream().map(at -> at - switchover.getConfirmedAtMillis()).toList();
+        long proposed = switchover.getConfirmedAtMillis();
+        long committed = LoggedCommits.firstSince(proposed, logs(cluster));
         print(
-            "switchover %d, of %d ms"
-                .formatted(
-                    trial, switchover.getConfirmedAtMillis() - switchover.getBegunAtMillis()),
-            these);
-        delays.addAll(these);
+            "switchover %d, of %d ms, committed in %d ms"
+                .formatted(trial, proposed - switchover.getBegunAtMillis(), committed - proposed),
+            since(committed, informed));
+        sinceCommit.addAll(since(committed, informed));
+        sinceProposal.addAll(since(proposed, informed));
       }
-      print(subscribers + " subscribers", delays);
+      print(subscribers + " subscribers, from the commit", sinceCommit);
+      print(subscribers + " subscribers, from the proposal", sinceProposal);
       long failovers = awaitWell(cluster) - epoch - trials;
       out.printf(
           "largest manager: %d MiB before, %d MiB now; failovers %d%n",
@@ -84,6 +88,14 @@ final class TopologyBench extends OneClusterBench {
       }
       out.printf("%d connections; verdicts on the primary meanwhile: %s%n", count, seen);
     }
+  }
+
+  private static List<Path> logs(LocalCluster cluster) {
+    return cluster.plan().managers().stream().map(PlannedManager::log).toList();
+  }
+
+  private static List<Long> since(long start, List<Long> times) {
+    return times.stream().map(at -> at - start).toList();
   }
 
   private void print(String what, List<Long> millis) {

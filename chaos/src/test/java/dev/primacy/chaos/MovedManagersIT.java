@@ -107,7 +107,7 @@ class MovedManagersIT {
   }
 
   private static long timesInLog(PlannedManager manager) throws IOException {
-    return Files.readAllLines(manager.directory().resolve("log")).stream()
+    return Files.readAllLines(manager.log()).stream()
         .filter(line -> line.contains("takes no part in the group of"))
         .filter(line -> line.contains(manager.id() + " was removed from the group"))
         .count();

@@ -165,10 +165,15 @@ class TlsIT {
     assertThat(logged(cluster) - logged).isLessThan(MUCH_LOG);
   }
 
-  private static long logged(LocalCluster cluster) {
-    return cluster.plan().managers().stream()
-        .mapToLong(manager -> manager.directory().resolve("log").toFile().length())
-        .sum();
+  /** Returns the length of what the managers would also log in production. */
+  private static long logged(LocalCluster cluster) throws IOException {
+    long length = 0;
+    for (var manager : cluster.plan().managers()) {
+      for (String line : Files.readAllLines(manager.log())) {
+        length += line.contains(" DEBUG ") ? 0 : line.length();
+      }
+    }
+    return length;
   }
 
   /** The cluster gets a new password, refuses a wrong one, clones a standby and fails over. */

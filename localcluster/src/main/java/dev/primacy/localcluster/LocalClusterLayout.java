@@ -63,6 +63,11 @@ public record LocalClusterLayout(
     public Path dataDir() {
       return directory.resolve("raft");
     }
+
+    /** The file with the manager's output. */
+    public Path log() {
+      return directory.resolve(LocalClusterProcesses.LOG);
+    }
   }
 
   /**

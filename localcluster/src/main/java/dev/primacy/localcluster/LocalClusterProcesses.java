@@ -22,7 +22,12 @@ final class LocalClusterProcesses {
   /** The name of the start-up cache that a process saves in its directory. */
   static final String LEARNT = "learnt.aot";
 
+  /** The name of the file in its directory to which a process appends its output. */
+  static final String LOG = "log";
+
   private static final Duration FIRST_RUN = Duration.ofMinutes(1);
+  // A benchmark reads the time of a commit from the leader's log.
+  private static final String LOG_COMMITS = "-Dprimacy.log.commits=DEBUG";
 
   private final LocalClusterLayout plan;
   private final Path launcher;
@@ -60,8 +65,7 @@ final class LocalClusterProcesses {
     if (learns) {
       environment.put("PRIMACY_CACHE_OUTPUT", directory.resolve(LEARNT).toString());
     }
-    return new RestartableProcess(
-        role + " " + name, command, environment, directory.resolve("log"));
+    return new RestartableProcess(role + " " + name, command, environment, directory.resolve(LOG));
   }
 
   private Map<String, String> environment() {
@@ -75,7 +79,7 @@ final class LocalClusterProcesses {
         "PRIMACY_JAVA_HOME",
         javaHome(),
         "PRIMACY_JAVA_OPTS",
-        System.getenv().getOrDefault("PRIMACY_JAVA_OPTS", ""),
+        LOG_COMMITS + " " + System.getenv().getOrDefault("PRIMACY_JAVA_OPTS", ""),
         "PRIMACY_BUILD",
         "never",
         "PRIMACY_CACHE",
