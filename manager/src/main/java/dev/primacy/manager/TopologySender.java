@@ -160,14 +160,16 @@ final class TopologySender {
     if (heartbeat != null) {
       rest = Math.min(rest, heartbeat.latestNanos() - now);
     }
-    if (heartbeat != null && rest <= 0) {
-      heartbeatDue.set(null);
-      new Round(Optional.of(heartbeat.message()), hasChanged).run();
-    } else if (hasChanged && (urgent || rest <= 0)) {
-      new Round(Optional.empty(), true).run();
-    } else if (hasChanged || heartbeat != null) {
-      timer = thread.schedule(this::plan, rest, TimeUnit.NANOSECONDS);
+    if (!hasChanged && heartbeat == null) {
+      return;
     }
+    if (rest > 0 && !(urgent && hasChanged)) {
+      timer = thread.schedule(this::plan, rest, TimeUnit.NANOSECONDS);
+      return;
+    }
+    // A heartbeat that waits goes along, because a round of its own would cost as much again.
+    new Round(Optional.ofNullable(heartbeatDue.getAndSet(null)).map(Heartbeat::message), hasChanged)
+        .run();
   }
 
   /** One pass over all subscribers, a batch at a time. */

@@ -23,6 +23,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -84,6 +85,22 @@ final class TopologySenderTest {
     assertThat(streams).extracting(stream -> stream.isDisconnected).containsExactly(true, false);
   }
 
+  @Test
+  void aHeartbeatThatWaitsGoesAlongWithAnUrgentChange() throws Exception {
+    subscribe(1, () -> nanoTime.addAndGet(Duration.ofSeconds(1).toNanos()));
+    publish(); // a long round, after which the sender rests
+    settle();
+    int before = streams.getFirst().heartbeats.get();
+
+    sender.beat(TopologyHeartbeat::getDefaultInstance);
+    settle();
+    assertThat(streams.getFirst().heartbeats).hasValue(before);
+
+    publish();
+    settle();
+    assertThat(streams.getFirst().heartbeats).hasValue(before + 1);
+  }
+
   private void subscribe(int count, Runnable onTopology)
       throws InterruptedException, ExecutionException {
     for (int i = 0; i < count; i++) {
@@ -114,6 +131,7 @@ final class TopologySenderTest {
   /** A subscriber that is always ready for a message. */
   private static final class ReadyStream extends ServerCallStreamObserver<WatchTopologyResponse> {
     private final Runnable onTopology;
+    final AtomicInteger heartbeats = new AtomicInteger();
     volatile boolean wasTold;
     volatile boolean isDisconnected;
 
@@ -126,6 +144,8 @@ final class TopologySenderTest {
       if (message.getUnknownFields().hasField(WatchTopologyResponse.TOPOLOGY_FIELD_NUMBER)) {
         wasTold = true;
         onTopology.run();
+      } else {
+        heartbeats.incrementAndGet();
       }
     }
 
