@@ -12,6 +12,8 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 public final class ServerStateLock {
 
+  private static final Duration LONGEST_PAUSE = Duration.ofMillis(20);
+
   // Fair, because otherwise an effect that polls every millisecond would keep the agent from
   // reading the state.
   private final ReentrantLock lock = new ReentrantLock(true);
@@ -65,19 +67,33 @@ public final class ServerStateLock {
     return waiting;
   }
 
-  /** Like {@link Deadline#await}, but the server's state may be read between the checks. */
+  /**
+   * Like {@link Deadline#await}, but the server's state may be read between the checks. The checks
+   * become rarer while the wait lasts, as {@link #pause} says.
+   */
   public boolean await(Deadline deadline, Duration interval, Deadline.Condition condition)
       throws SQLException, IOException {
+    long begun = System.nanoTime();
     while (!condition.holds()) {
       if (deadline.hasPassed()) {
         return false;
       }
       aside(() -> {
-        LockSupport.parkNanos(interval.toNanos());
+        LockSupport.parkNanos(
+            pause(interval, Duration.ofNanos(System.nanoTime() - begun)).toNanos());
         return true;
       });
     }
     return true;
+  }
+
+  /**
+   * Returns the time until the next check: a tenth of the time waited, up to 20 ms, but at least
+   * {@code interval}. A start can take minutes, and the checks must not take its processor.
+   */
+  static Duration pause(Duration interval, Duration waited) {
+    long tenth = Math.min(waited.toNanos() / 10, LONGEST_PAUSE.toNanos());
+    return Duration.ofNanos(Math.max(interval.toNanos(), tenth));
   }
 
   /**
