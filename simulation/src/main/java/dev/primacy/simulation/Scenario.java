@@ -55,7 +55,7 @@ record Scenario(
   /** Heartbeats are shorter than in production, like all other times in the simulator. */
   AgentLoop.Pace agentPace() {
     Duration beat = Duration.ofNanos(heartbeat * 1000);
-    return new AgentLoop.Pace(beat, beat.dividedBy(5), beat);
+    return new AgentLoop.Pace(beat, beat.dividedBy(5), beat.dividedBy(5), beat);
   }
 
   /** Creates a scenario from the seed. Each has a few kinds of faults, at its own rates. */

@@ -36,11 +36,17 @@ public final class AgentLoop {
    *     as ordered and has not changed since the last look waits twice as long
    * @param brisk the time between two looks after the loop did something, because more is about to
    *     change
-   * @param briskFor how long the shorter time applies after the loop did something
+   * @param settling replaces {@code brisk} once the server has done its part in a change of
+   *     primary, so that the processor is left to the applications that come back
+   * @param briskFor how long the shorter times apply after the loop did something
    */
-  public record Pace(Duration heartbeat, Duration brisk, Duration briskFor) {
+  public record Pace(Duration heartbeat, Duration brisk, Duration settling, Duration briskFor) {
     public static final Pace DEFAULT =
-        new Pace(Duration.ofMillis(250), Duration.ofMillis(10), Duration.ofSeconds(1));
+        new Pace(
+            Duration.ofMillis(250),
+            Duration.ofMillis(10),
+            Duration.ofMillis(50),
+            Duration.ofSeconds(1));
   }
 
   /** A memory that is being saved, and the facts on which it is based. */
@@ -81,6 +87,9 @@ public final class AgentLoop {
   private Optional<MonoTime> busyUntil = Optional.empty();
   // Whether the last thing that the loop did was to attach the standby.
   private boolean justAttached;
+  // Soon after an attachment, an order comes from the same change of primary, not from a new one.
+  private Optional<MonoTime> newlyAttachedUntil = Optional.empty();
+  private boolean isSettling;
   private OrderStamp newest = OrderStamp.NONE;
   private Optional<AgentReport> published = Optional.empty();
   private Optional<Lease> kept;
@@ -163,6 +172,7 @@ public final class AgentLoop {
     if (step.equals(AS_ORDERED) && !isChangeAwaited(facts.server())) {
       briskUntil = Optional.empty();
     }
+    isSettling = step.equals(AS_ORDERED) && hasDoneItsPart(facts.server(), now);
     switch (step) {
       case NodeControllerResult.Remember(AgentMemory memory) ->
           save(new Saving(memory, facts), now, actions);
@@ -191,6 +201,14 @@ public final class AgentLoop {
       return !standby.isDetached() && !(justAttached && standby.receiving());
     }
     return !(server instanceof ObservedServer.Down);
+  }
+
+  /** Whether a server that is as ordered takes writes, or streams from a new primary. */
+  private boolean hasDoneItsPart(ObservedServer server, MonoTime now) {
+    if (server instanceof ObservedServer.Standby standby) {
+      return standby.receiving() && newlyAttachedUntil.filter(now::isBefore).isPresent();
+    }
+    return memory().goal() instanceof Goal.BePrimary;
   }
 
   /** Publishes a report if something changed, or if the next heartbeat is due. */
@@ -230,6 +248,9 @@ public final class AgentLoop {
   private void perform(Acting next, MonoTime now, List<AgentAction> actions) {
     beBrisk(now);
     justAttached = next.effect() instanceof LocalEffect.Attach;
+    if (justAttached) {
+      newlyAttachedUntil = briskUntil;
+    }
     acting = Optional.of(next);
     lookAt = now.plus(pace.heartbeat());
     actions.add(new Perform(next.effect()));
@@ -268,7 +289,8 @@ public final class AgentLoop {
    */
   private void rest(Duration longest, MonoTime now) {
     succeeded = Optional.empty();
-    Duration usual = briskUntil.filter(now::isBefore).isPresent() ? pace.brisk() : longest;
+    Duration shorter = isSettling ? pace.settling() : pace.brisk();
+    Duration usual = briskUntil.filter(now::isBefore).isPresent() ? shorter : longest;
     Duration pause =
         retries
             .untilNext(now)

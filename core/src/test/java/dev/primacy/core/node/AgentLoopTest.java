@@ -2,12 +2,14 @@ package dev.primacy.core.node;
 
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
+import static dev.primacy.core.node.SteppedAgent.RULE;
 import static dev.primacy.core.node.SteppedAgent.lead;
 import static dev.primacy.core.node.SteppedAgent.remembering;
 import static dev.primacy.core.node.SteppedAgent.stand;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.given.PrimaryBuilder;
 import org.junit.jupiter.api.Test;
 
 final class AgentLoopTest {
@@ -107,6 +109,38 @@ final class AgentLoopTest {
     loop.saved().diary();
     assertThat(loop.pass(40).diary()).containsExactly("looks", "looks", "looks", "looks");
     assertThat(loop.finds(ALONE).pass(10).diary()).startsWith("looks", "says 3 detached");
+  }
+
+  @Test
+  void looksLessOftenAtANewPrimaryOnlyWhenItTakesWrites() {
+    Goal.BePrimary lead = lead(Reign.Origin.PROMOTED, 2);
+    PrimaryBuilder primary = aPrimary().at("2:110").lineage("1:100 2").loaded(RULE, 100);
+    SteppedLoop loop = promoting().finds(primary.build()).finished(true);
+    assertThat(loop.diary()).endsWith("does WriteMarker");
+    loop.finished(true).diary();
+    assertThat(loop.pass(10).diary()).as("the marker waits").startsWith("looks");
+
+    loop.finds(primary.marker(2).build()).finished(true).told(2, 32, lead).saved();
+    assertThat(looksIn100Millis(loop)).isEqualTo(2);
+
+    loop.told(2, 33, new Goal.PrepareSwitchover(lead, 0)).saved();
+    assertThat(looksIn100Millis(loop)).as("a switchover waits").isEqualTo(10);
+  }
+
+  @Test
+  void looksLessOftenAtAStandbyOnlyJustAfterItFoundItsNewPrimary() {
+    SteppedLoop loop = started(DETACHED, ALONE).told(2, 31, stand("1:100")).saved();
+    assertThat(loop.diary()).endsWith("does Attach");
+    loop.finds(STREAMS).finished(true).told(2, 32, stand("1:100")).saved();
+    assertThat(looksIn100Millis(loop)).isEqualTo(2);
+
+    loop.pass(1000).told(2, 33, stand("1:100")).saved();
+    assertThat(looksIn100Millis(loop)).as("a switchover may wait").isEqualTo(10);
+  }
+
+  private static long looksIn100Millis(SteppedLoop loop) {
+    loop.diary();
+    return loop.pass(100).diary().stream().filter("looks"::equals).count();
   }
 
   @Test
