@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads from the managers' logs when their leader committed an entry of the Raft log. */
+/** Reads from the managers' logs when their leader began to apply a committed Raft entry. */
 final class LoggedCommits {
   private static final Pattern COMMIT =
       Pattern.compile("(\\S+) DEBUG RatisStateMachine the log entry \\d+ is committed");
@@ -18,8 +18,7 @@ final class LoggedCommits {
 
   /**
    * Returns the time of the first commit that is not before a proposal. It may belong to an earlier
-   * proposal, but not to a later one, so a delay that is counted from it is not too short. Times
-   * are milliseconds since 1970.
+   * proposal. Times are milliseconds since 1970.
    *
    * @throws IOException if a log cannot be read, or none has such a commit
    */

@@ -7,6 +7,7 @@ import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -17,7 +18,8 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     description = {
       "Connects subscribers to the three managers, and measures how soon they learn of a new primary.",
-      "It counts from Raft's commit of the confirmation, and also from its proposal.",
+      "It counts from when the leader begins to apply the committed confirmation.",
+      "As an upper bound, it also counts from the proposal.",
       "Exit code 1: a subscriber was not told, or the managers began a failover."
     })
 final class TopologyBench extends OneClusterBench {
@@ -58,7 +60,9 @@ final class TopologyBench extends OneClusterBench {
         long _ = awaitWell(cluster);
         OperationRecord switchover = cluster.explain().getOperation();
         long proposed = switchover.getConfirmedAtMillis();
-        long committed = LoggedCommits.firstSince(proposed, logs(cluster));
+        // The log is late if the leader's thread had to wait, or if the leader has changed.
+        long committed =
+            Math.min(LoggedCommits.firstSince(proposed, logs(cluster)), Collections.min(informed));
         print(
             "switchover %d, of %d ms, committed in %d ms"
                 .formatted(trial, proposed - switchover.getBegunAtMillis(), committed - proposed),

@@ -89,7 +89,7 @@ public final class ServerStateLock {
 
   /**
    * Returns the time until the next check: a tenth of the time waited, up to 20 ms, but at least
-   * {@code interval}. A start can take minutes, and the checks must not take its processor.
+   * {@code interval}. A start can take minutes, and frequent checks would slow it down.
    */
   static Duration pause(Duration interval, Duration waited) {
     long tenth = Math.min(waited.toNanos() / 10, LONGEST_PAUSE.toNanos());

@@ -36,8 +36,8 @@ public final class AgentLoop {
    *     as ordered and has not changed since the last look waits twice as long
    * @param brisk the time between two looks after the loop did something, because more is about to
    *     change
-   * @param settling replaces {@code brisk} once the server has done its part in a change of
-   *     primary, so that the processor is left to the applications that come back
+   * @param settling replaces {@code brisk} for a primary that takes writes as ordered, and for a
+   *     standby that has just begun to stream. That leaves the processor to returning applications
    * @param briskFor how long the shorter times apply after the loop did something
    */
   public record Pace(Duration heartbeat, Duration brisk, Duration settling, Duration briskFor) {
@@ -87,7 +87,7 @@ public final class AgentLoop {
   private Optional<MonoTime> busyUntil = Optional.empty();
   // Whether the last thing that the loop did was to attach the standby.
   private boolean justAttached;
-  // Soon after an attachment, an order comes from the same change of primary, not from a new one.
+  // Soon after an attachment, an order usually comes from the same change of primary.
   private Optional<MonoTime> newlyAttachedUntil = Optional.empty();
   private boolean isSettling;
   private OrderStamp newest = OrderStamp.NONE;
