@@ -36,11 +36,11 @@ public final class AgentLoop {
    *     as ordered and has not changed since the last look waits twice as long
    * @param brisk the time between two looks after the loop did something, because more is about to
    *     change
-   * @param settling replaces {@code brisk} for a primary that takes writes as ordered, and for a
+   * @param relaxed replaces {@code brisk} for a primary that takes writes as ordered, and for a
    *     standby that has just begun to stream. That leaves the processor to returning applications
    * @param briskFor how long the shorter times apply after the loop did something
    */
-  public record Pace(Duration heartbeat, Duration brisk, Duration settling, Duration briskFor) {
+  public record Pace(Duration heartbeat, Duration brisk, Duration relaxed, Duration briskFor) {
     public static final Pace DEFAULT =
         new Pace(
             Duration.ofMillis(250),
@@ -89,7 +89,7 @@ public final class AgentLoop {
   private boolean justAttached;
   // Soon after an attachment, an order usually comes from the same change of primary.
   private Optional<MonoTime> newlyAttachedUntil = Optional.empty();
-  private boolean isSettling;
+  private boolean isRelaxed;
   private OrderStamp newest = OrderStamp.NONE;
   private Optional<AgentReport> published = Optional.empty();
   private Optional<Lease> kept;
@@ -172,7 +172,7 @@ public final class AgentLoop {
     if (step.equals(AS_ORDERED) && !isChangeAwaited(facts.server())) {
       briskUntil = Optional.empty();
     }
-    isSettling = step.equals(AS_ORDERED) && hasDoneItsPart(facts.server(), now);
+    isRelaxed = step.equals(AS_ORDERED) && hasDoneItsPart(facts.server(), now);
     switch (step) {
       case NodeControllerResult.Remember(AgentMemory memory) ->
           save(new Saving(memory, facts), now, actions);
@@ -289,7 +289,7 @@ public final class AgentLoop {
    */
   private void rest(Duration longest, MonoTime now) {
     succeeded = Optional.empty();
-    Duration shorter = isSettling ? pace.settling() : pace.brisk();
+    Duration shorter = isRelaxed ? pace.relaxed() : pace.brisk();
     Duration usual = briskUntil.filter(now::isBefore).isPresent() ? shorter : longest;
     Duration pause =
         retries
