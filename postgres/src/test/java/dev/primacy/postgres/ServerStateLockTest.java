@@ -3,6 +3,8 @@ package dev.primacy.postgres;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -13,5 +15,17 @@ final class ServerStateLockTest {
   void checksBecomeRarerWhileAWaitLasts(long interval, long waited, long pause) {
     assertThat(ServerStateLock.pause(Duration.ofMillis(interval), Duration.ofMillis(waited)))
         .isEqualTo(Duration.ofMillis(pause));
+  }
+
+  /** A slow machine makes only fewer checks. With a fixed pause, there would be almost 500. */
+  @Test
+  void aWaitOfHalfASecondMakesFewChecks() throws Exception {
+    ServerStateLock lock = new ServerStateLock();
+    Deadline deadline = Deadline.in(Duration.ofMillis(500));
+    AtomicInteger checks = new AtomicInteger();
+    Deadline.Condition never = () -> checks.incrementAndGet() < 0;
+
+    assertThat(lock.effect(() -> lock.await(deadline, Duration.ofMillis(1), never))).isFalse();
+    assertThat(checks).hasValueBetween(1, 100);
   }
 }
