@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /** Removes the files and processes of playgrounds that have ended or were killed. */
 public final class Leftovers {
 
-  private static final Pattern OURS = Pattern.compile("program|secrets|[mn][0-9]");
+  private static final Pattern OURS = Pattern.compile("program|secrets|tls|[mn][0-9]");
 
   private Leftovers() {}
 

@@ -73,6 +73,7 @@ final class PlaygroundDiscoveryDirectoryTest {
   void whatAKilledPlaygroundLeftIsRemovedAndNothingElse() throws IOException {
     Path left = home.resolve("left");
     Files.createDirectories(left.resolve("secrets"));
+    Files.createDirectories(left.resolve("tls"));
     Files.createDirectories(left.resolve("n1"));
     Path foreign = Files.createDirectories(home.resolve("foreign"));
     Path precious = Files.writeString(foreign.resolve("precious"), "data");
