@@ -8,7 +8,7 @@ import dev.primacy.api.v1.WatchTopologyResponse;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.SocketChannel;
+import java.nio.channels.ByteChannel;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -33,7 +33,7 @@ final class BareSubscriber {
   /** The newest epoch, and when it first arrived, in milliseconds since 1970. */
   record Informed(long epoch, long atMillis) {}
 
-  private final SocketChannel socket;
+  private final ByteChannel socket;
   private byte[] partOfFrame = NOTHING;
   private volatile Informed informed = new Informed(0, 0);
 
@@ -42,7 +42,7 @@ final class BareSubscriber {
    *
    * @param reads false for a subscriber that never takes a message
    */
-  BareSubscriber(SocketChannel socket, boolean reads) throws IOException {
+  BareSubscriber(ByteChannel socket, boolean reads) throws IOException {
     this.socket = socket;
     socket.write(StandardCharsets.US_ASCII.encode("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
     send(

@@ -1,9 +1,13 @@
 package dev.primacy.chaos;
 
 import dev.primacy.core.cluster.Address;
+import dev.primacy.tls.TlsFiles;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
+import java.nio.channels.ByteChannel;
 import java.nio.channels.ClosedSelectorException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -22,18 +26,27 @@ final class BareSubscribers implements AutoCloseable {
   private final ByteBuffer received = ByteBuffer.allocateDirect(64 * 1024);
   private final List<SocketChannel> sockets = new ArrayList<>();
   private final List<BareSubscriber> readers = new ArrayList<>();
+  private final Optional<SslContext> tls;
   private volatile Optional<IOException> failure = Optional.empty();
 
-  BareSubscribers() throws IOException {
+  /**
+   * @param certificate empty for connections without TLS
+   */
+  BareSubscribers(Optional<TlsFiles> certificate) throws IOException {
+    tls =
+        certificate.isEmpty()
+            ? Optional.empty()
+            : Optional.of(TlsChannel.context(certificate.get()));
     Thread.ofPlatform().name("subscribers").daemon().start(this::run);
   }
 
   void add(Address manager, boolean reads) throws IOException {
-    SocketChannel socket = SocketChannel.open();
+    SocketChannel socket = SocketChannel.open().setOption(StandardSocketOptions.TCP_NODELAY, true);
     sockets.add(socket);
     socket.bind(new InetSocketAddress("127.0.1." + (1 + sockets.size() / PER_ADDRESS), 0));
     socket.connect(new InetSocketAddress(manager.host(), manager.port()));
-    BareSubscriber subscriber = new BareSubscriber(socket, reads);
+    ByteChannel connection = tls.isEmpty() ? socket : new TlsChannel(socket, tls.get());
+    BareSubscriber subscriber = new BareSubscriber(connection, reads);
     socket.configureBlocking(false).register(selector, SelectionKey.OP_READ, subscriber);
     selector.wakeup();
     if (reads) {

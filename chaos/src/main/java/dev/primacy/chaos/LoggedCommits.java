@@ -20,9 +20,11 @@ final class LoggedCommits {
    * Returns the time of the first commit that is not before a proposal. It may belong to an earlier
    * proposal. Times are milliseconds since 1970.
    *
+   * @param firstInformed when the first subscriber knew. The result is no later, because the log is
+   *     late if the leader's thread had to wait, or if the leader has changed
    * @throws IOException if a log cannot be read, or none has such a commit
    */
-  static long firstSince(long proposed, List<Path> logs) throws IOException {
+  static long firstSince(long proposed, long firstInformed, List<Path> logs) throws IOException {
     List<Long> commits = new ArrayList<>();
     for (Path log : logs) {
       for (String line : Files.readAllLines(log)) {
@@ -35,6 +37,7 @@ final class LoggedCommits {
     return commits.stream()
         .filter(at -> at >= proposed)
         .min(Long::compare)
+        .map(at -> Math.min(at, firstInformed))
         .orElseThrow(() -> new IOException("no commit of the confirmation is logged in " + logs));
   }
 }

@@ -39,6 +39,10 @@ abstract class OneClusterBench implements Callable<Integer> {
     return false;
   }
 
+  boolean needsTls() {
+    return false;
+  }
+
   /** Prints the figures, and returns whether the cluster did all that it must. */
   abstract boolean measure(ClusterUnderTest ground) throws IOException, SQLException;
 
@@ -49,7 +53,14 @@ abstract class OneClusterBench implements Callable<Integer> {
         dir == null ? Files.createTempDirectory("primacy-bench-") : dir.toAbsolutePath();
     Path programs = PostgresPrograms.find().orElseThrow(FailoverBench::noPostgres);
     LocalClusterLayout.Wish wish =
-        new LocalClusterLayout.Wish(directory, programs, OsUser.forCaller(), NODES, false);
+        new LocalClusterLayout.Wish(
+            directory,
+            programs,
+            OsUser.forCaller(),
+            NODES,
+            false,
+            LocalClusterLayout.Wish.ANY_NUMBER,
+            needsTls());
     FailoverBench.rehearse(wish, out); // it removes the directory again
     ClusterUnderTest ground = ClusterUnderTest.prepare(wish, needsNetworks());
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(ground::close));

@@ -11,6 +11,7 @@ import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Measures the physical floor for many subscribers: one finished message is written to each socket,
@@ -27,7 +28,7 @@ final class PlainSocketBroadcast {
     try (ServerSocketChannel server =
             ServerSocketChannel.open()
                 .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-        BareSubscribers all = new BareSubscribers()) {
+        BareSubscribers all = new BareSubscribers(Optional.empty())) {
       for (int i = 0; i < subscribers; i++) {
         all.add(new Address("127.0.0.1", server.socket().getLocalPort()), true);
         accepted.add(server.accept().setOption(StandardSocketOptions.TCP_NODELAY, true));

@@ -34,6 +34,14 @@ final class TopologyBench extends OneClusterBench {
   @Option(names = "--trials", paramLabel = "N", description = "How many switchovers. Default: 10.")
   private int trials = 10;
 
+  @Option(names = "--tls", description = "Secure all connections by certificates.")
+  private boolean hasTls;
+
+  @Override
+  boolean needsTls() {
+    return hasTls;
+  }
+
   @Override
   void checkOptions() {
     requireAtMost("--subscribers", subscribers, 16_000);
@@ -50,7 +58,7 @@ final class TopologyBench extends OneClusterBench {
     print(
         "physical floor of half as many (%d plain sockets)".formatted(half),
         PlainSocketBroadcast.measure(half, PATIENCE));
-    try (BareSubscribers all = new BareSubscribers()) {
+    try (BareSubscribers all = new BareSubscribers(cluster.plan().certificate())) {
       connect(cluster, all, epoch);
       List<Long> sinceCommit = new ArrayList<>();
       List<Long> sinceProposal = new ArrayList<>();
@@ -60,9 +68,8 @@ final class TopologyBench extends OneClusterBench {
         long _ = awaitWell(cluster);
         OperationRecord switchover = cluster.explain().getOperation();
         long proposed = switchover.getConfirmedAtMillis();
-        // The log is late if the leader's thread had to wait, or if the leader has changed.
         long committed =
-            Math.min(LoggedCommits.firstSince(proposed, logs(cluster)), Collections.min(informed));
+            LoggedCommits.firstSince(proposed, Collections.min(informed), logs(cluster));
         print(
             "switchover %d, of %d ms, committed in %d ms"
                 .formatted(trial, proposed - switchover.getBegunAtMillis(), committed - proposed),

@@ -29,8 +29,11 @@ class LoggedCommitsTest {
                 directory.resolve("m2"),
                 "1970-01-01T01:00:00.112+01:00 DEBUG RatisStateMachine the log entry 8 is committed"));
 
-    assertThat(LoggedCommits.firstSince(100, logs)).isEqualTo(112);
-    assertThat(LoggedCommits.firstSince(112, logs)).isEqualTo(112);
-    assertThatIOException().isThrownBy(() -> LoggedCommits.firstSince(301, logs));
+    assertThat(LoggedCommits.firstSince(100, 400, logs)).isEqualTo(112);
+    assertThat(LoggedCommits.firstSince(112, 400, logs)).isEqualTo(112);
+    assertThat(LoggedCommits.firstSince(100, 105, logs))
+        .as("a subscriber knew earlier")
+        .isEqualTo(105);
+    assertThatIOException().isThrownBy(() -> LoggedCommits.firstSince(301, 400, logs));
   }
 }

@@ -45,6 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /** Tests a cluster in which every connection needs a certificate. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -113,6 +114,14 @@ class TlsIT {
             .contains(cluster.plan().node(cluster.primary()).postgres().toString());
       }
     }
+  }
+
+  @Test
+  void subscribersWithACertificateLearnOfANewPrimary() throws IOException {
+    assertThat(
+            CommandLine.populateCommand(new TopologyBench(), "--subscribers=100", "--trials=1")
+                .measure(CLUSTER.ground()))
+        .isTrue();
   }
 
   @Test
