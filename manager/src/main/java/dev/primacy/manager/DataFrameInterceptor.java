@@ -17,6 +17,7 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2FrameListenerDecor
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Headers;
 import io.grpc.netty.shaded.io.netty.util.AsciiString;
 import java.util.Optional;
+import java.util.function.IntFunction;
 
 /**
  * Gives each call a {@link DataFrameWriter}. gRPC does not tell a call its HTTP/2 stream, so the
@@ -27,14 +28,20 @@ final class DataFrameInterceptor implements ServerInterceptor {
   static final Metadata.Key<String> STREAM_ID =
       Metadata.Key.of("primacy-stream", Metadata.ASCII_STRING_MARSHALLER);
 
-  private static final Attributes.Key<ChannelHandlerContext> HTTP2 = Attributes.Key.create("http2");
+  /** Creates the writer for a stream of the connection. */
+  private static final Attributes.Key<IntFunction<DataFrameWriter>> WRITERS =
+      Attributes.Key.create("frame writers");
+
   private static final Context.Key<DataFrameWriter> OF_CALL = Context.key("frames");
 
   /** Prepares a connection, on its thread and before its first call. Returns its new attributes. */
   static Attributes prepare(ChannelHandlerContext context, Attributes transport) {
     Http2ConnectionDecoder decoder = ((Http2ConnectionHandler) context.handler()).decoder();
     decoder.frameListener(new StreamIdListener(decoder.frameListener()));
-    return transport.toBuilder().set(HTTP2, context).build();
+    SocketWriter socket = new SocketWriter(context);
+    return transport.toBuilder()
+        .set(WRITERS, stream -> new DataFrameWriter(context, socket, stream))
+        .build();
   }
 
   /** Returns the writer of the current call; empty on a server without this interceptor. */
@@ -45,12 +52,12 @@ final class DataFrameInterceptor implements ServerInterceptor {
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    ChannelHandlerContext http2 = call.getAttributes().get(HTTP2);
-    if (http2 == null) {
+    IntFunction<DataFrameWriter> writers = call.getAttributes().get(WRITERS);
+    if (writers == null) {
       call.close(Status.UNAVAILABLE.withDescription("the connection has closed"), new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    DataFrameWriter writer = new DataFrameWriter(http2, Integer.parseInt(headers.get(STREAM_ID)));
+    DataFrameWriter writer = writers.apply(Integer.parseInt(headers.get(STREAM_ID)));
     return Contexts.interceptCall(
         Context.current().withValue(OF_CALL, writer), call, headers, next);
   }

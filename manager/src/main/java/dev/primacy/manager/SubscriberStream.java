@@ -30,21 +30,13 @@ final class SubscriberStream {
     }
   }
 
-  /** Where earlier messages may still wait. */
-  private enum Waiting {
-    NOWHERE,
-    /** The socket is full. gRPC sends the next messages, because it reports when they have left. */
-    IN_NETTY,
-    /** A frame may follow only after gRPC is ready again. */
-    IN_GRPC
-  }
-
   // Without frames of its own, a subscriber with more unsent bytes gets nothing new.
   private static final int UNSENT_BYTES = 1024;
 
   private final ServerCallStreamObserver<WatchTopologyResponse> call;
   private final @Nullable DataFrameWriter frames;
-  private Waiting waiting = Waiting.NOWHERE;
+  // Then a frame may follow only after gRPC is ready again.
+  private boolean wasLastSentByGrpc;
 
   /** Create this on the call's thread. Then use it only on the connection's thread. */
   SubscriberStream(
@@ -57,7 +49,7 @@ final class SubscriberStream {
 
   /** Whether the subscriber may be sent more. If not, the call's onReady handler will run. */
   boolean isReady() {
-    return waiting != Waiting.IN_GRPC || call.isReady();
+    return !wasLastSentByGrpc || call.isReady();
   }
 
   /** Sends to a subscriber that {@link #isReady}. */
@@ -65,10 +57,11 @@ final class SubscriberStream {
     if (messages.list.isEmpty()) {
       return;
     }
-    if (frames != null && waiting != Waiting.IN_NETTY && frames.mayWrite(messages.encoded.length)) {
-      waiting = frames.write(messages.encoded) ? Waiting.NOWHERE : Waiting.IN_NETTY;
+    if (frames != null && frames.mayWrite(messages.encoded.length)) {
+      wasLastSentByGrpc = false;
+      frames.write(messages.encoded);
     } else {
-      waiting = Waiting.IN_GRPC;
+      wasLastSentByGrpc = true;
       messages.list.forEach(call::onNext);
     }
   }

@@ -23,16 +23,8 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
-import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundHandlerAdapter;
-import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
-import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2CodecUtil;
-import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandler;
-import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandlerBuilder;
-import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2FrameAdapter;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2FrameTypes;
-import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -51,7 +43,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -196,41 +187,17 @@ final class SubscriberStreamTest {
       Call failed = begin(caller, 3);
       Call reset = begin(caller, 5);
       // The socket's buffers grow for a moment, so this writes far more than they can ever hold.
-      filling.on(() ->
-          IntStream.range(0, 1000)
-              .filter(
-                  _ -> filling.frames.mayWrite(16_000) && filling.frames.write(new byte[16_000]))
-              .count());
+      filling.on(() -> filling.sendWhileReady(2, _ -> 16 << 20));
       failed.stream.fail(Status.NOT_FOUND.asRuntimeException());
       caller.widen(5, Integer.MAX_VALUE); // a mistake, which the manager answers with a reset
-      await("trailers").until(() -> !failed.on(() -> failed.frames.mayWrite(SMALL)));
-      await("reset").until(() -> !reset.on(() -> reset.frames.mayWrite(SMALL)));
+      assertThat(failed.on(() -> failed.frames.mayWrite(SMALL))).isFalse();
+      assertThat(reset.on(() -> reset.frames.mayWrite(SMALL))).isFalse();
+
+      await().until(() -> caller.ping().isEmpty());
+      assertThat(failed.on(() -> failed.frames.mayWrite(SMALL))).isFalse();
+      assertThat(reset.on(() -> reset.frames.mayWrite(SMALL))).isFalse();
       assertThat(filling.on(() -> filling.frames.mayWrite(SMALL))).isTrue();
     }
-  }
-
-  /** Otherwise the subscriber would miss a message, and the manager would take it for sent. */
-  @Test
-  void aFrameThatCannotBeWrittenClosesTheConnection() throws Exception {
-    Http2ConnectionHandler http2 =
-        new Http2ConnectionHandlerBuilder().frameListener(new Http2FrameAdapter()).build();
-    EmbeddedChannel channel = new EmbeddedChannel(http2);
-    var _ = http2.connection().remote().createStream(1, true).headersSent(false);
-    DataFrameWriter frames = new DataFrameWriter(channel.pipeline().context(http2), 1);
-    channel
-        .pipeline()
-        .addFirst(
-            new ChannelOutboundHandlerAdapter() {
-              @Override
-              public void write(
-                  ChannelHandlerContext context, Object frame, ChannelPromise promise) {
-                ReferenceCountUtil.release(frame);
-                promise.tryFailure(new IOException("TLS could not encrypt it"));
-              }
-            });
-    assertThat(frames.mayWrite(SMALL)).isTrue();
-    assertThat(frames.write(new byte[SMALL])).isFalse();
-    assertThat(channel.isOpen()).isFalse();
   }
 
   /** Begins a call, and takes its first message. That one needs gRPC, which sends the headers. */
