@@ -55,7 +55,7 @@ final class DataFrameWriter {
       stream = http2.stream(streamId); // not in the constructor: only this thread may look it up
     }
     return stream != null
-        && socket.mayWrite()
+        && socket.mayWrite() // Netty calls a stream open until its trailers or its reset have left
         && stream.isHeadersSent()
         && stream.state().localSideOpen()
         && bytes <= Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE

@@ -35,7 +35,7 @@ final class SubscriberStream {
 
   private final ServerCallStreamObserver<WatchTopologyResponse> call;
   private final @Nullable DataFrameWriter frames;
-  // Then a frame may follow only after gRPC is ready again.
+  // If true, no frame may follow until gRPC is ready again.
   private boolean wasLastSentByGrpc;
 
   /** Create this on the call's thread. Then use it only on the connection's thread. */

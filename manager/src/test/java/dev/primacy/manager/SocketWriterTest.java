@@ -1,6 +1,7 @@
 package dev.primacy.manager;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
@@ -32,6 +33,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
@@ -44,11 +46,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests writes past Netty on real sockets. Netty uses Java's TLS where it has no OpenSSL. */
 final class SocketWriterTest {
 
-  private static final int FAR_MORE_THAN_A_SOCKET_HOLDS = 16 << 20;
+  private static final int FAR_MORE_THAN_A_SOCKET_HOLDS = 8 << 20;
 
   private final EventLoopGroup thread =
       new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-  private final byte[] data = new byte[FAR_MORE_THAN_A_SOCKET_HOLDS];
+  private final byte[] data = new byte[FAR_MORE_THAN_A_SOCKET_HOLDS + SocketWriter.LONGEST_WRITE];
   @TempDir private Path directory;
   private Channel channel;
   private Socket reader;
@@ -82,7 +84,7 @@ final class SocketWriterTest {
   void whatAFullSocketDoesNotTakeArrivesLaterAndInOrder(String tls) throws Exception {
     SocketWriter writer = writer(tls);
     int written = on(() -> fill(writer));
-    assertThat(written).isBetween(1, data.length / 2);
+    assertThat(written).isPositive().isLessThan(FAR_MORE_THAN_A_SOCKET_HOLDS);
     var _ = channel.writeAndFlush(Unpooled.wrappedBuffer(data, written, 100));
 
     assertThat(ByteBuffer.wrap(reader.getInputStream().readNBytes(written + 100)))
@@ -112,6 +114,20 @@ final class SocketWriterTest {
         .isFalse();
   }
 
+  /**
+   * The subscriber's sender learns of the end a moment later. By then OpenSSL's memory is freed.
+   */
+  @ParameterizedTest
+  @ValueSource(strings = {"none", "OPENSSL"})
+  void aWriteAfterTheEndOfTheConnectionDoesNothing(String tls) throws Exception {
+    SocketWriter writer = writer(tls);
+    reader.close();
+    await().until(() -> channel.pipeline().first() == null);
+    ByteBuffer late = ByteBuffer.wrap(data, 0, 100);
+    var _ = on(Executors.callable(() -> writer.write(late)));
+    assertThat(late.remaining()).isEqualTo(100);
+  }
+
   @Test
   void aRestThatNettyCannotTakeClosesTheConnection() throws Exception {
     SocketWriter writer = writer("none");
@@ -126,14 +142,14 @@ final class SocketWriterTest {
                 promise.tryFailure(new IOException("no memory"));
               }
             });
-    assertThat(on(() -> fill(writer))).isLessThan(data.length / 2);
+    assertThat(on(() -> fill(writer))).isLessThan(FAR_MORE_THAN_A_SOCKET_HOLDS);
     assertThat(channel.isOpen()).isFalse();
   }
 
   /** Writes as long as that is allowed, and returns how many bytes that were. */
   private int fill(SocketWriter writer) {
     int written = 0;
-    while (written < data.length / 2 && channel.isOpen() && writer.mayWrite()) {
+    while (written < FAR_MORE_THAN_A_SOCKET_HOLDS && channel.isOpen() && writer.mayWrite()) {
       writer.write(ByteBuffer.wrap(data, written, SocketWriter.LONGEST_WRITE));
       written += SocketWriter.LONGEST_WRITE;
     }
@@ -156,7 +172,7 @@ final class SocketWriterTest {
             .sslProvider(provider)
             .build()
             .newHandler(channel.alloc());
-    channel.pipeline().addFirst(encryption);
+    var _ = on(() -> channel.pipeline().addFirst(encryption));
     SSLSocket secured =
         (SSLSocket)
             files

@@ -191,9 +191,8 @@ final class SubscriberStreamTest {
       failed.stream.fail(Status.NOT_FOUND.asRuntimeException());
       caller.widen(5, Integer.MAX_VALUE); // a mistake, which the manager answers with a reset
       assertThat(failed.on(() -> failed.frames.mayWrite(SMALL))).isFalse();
-      assertThat(reset.on(() -> reset.frames.mayWrite(SMALL))).isFalse();
 
-      await().until(() -> caller.ping().isEmpty());
+      await().pollInterval(Duration.ofMillis(1)).until(() -> caller.ping().isEmpty());
       assertThat(failed.on(() -> failed.frames.mayWrite(SMALL))).isFalse();
       assertThat(reset.on(() -> reset.frames.mayWrite(SMALL))).isFalse();
       assertThat(filling.on(() -> filling.frames.mayWrite(SMALL))).isTrue();
