@@ -171,10 +171,13 @@ final class SubscriberStreamTest {
     try (Http2Caller caller = new Http2Caller(serve(Optional.empty()), HUGE, HUGE)) {
       Call cancelled = begin(caller, 1);
       Call failed = begin(caller, 3);
+      Call reset = begin(caller, 5);
       caller.cancel(1);
+      caller.widen(5, Integer.MAX_VALUE); // a mistake, which the manager answers with a reset
       failed.stream.fail(Status.NOT_FOUND.asRuntimeException());
       await().until(() -> caller.ping().stream().anyMatch(frame -> frame.stream() == 3));
       assertThat(cancelled.on(() -> cancelled.frames.mayWrite(SMALL))).isFalse();
+      assertThat(reset.on(() -> reset.frames.mayWrite(SMALL))).isFalse();
       assertThat(failed.on(() -> failed.frames.mayWrite(SMALL))).isFalse();
     }
   }
@@ -183,19 +186,16 @@ final class SubscriberStreamTest {
   @Test
   void aStreamWhoseEndWaitsForAFullSocketGetsNoFrame() throws Exception {
     try (Http2Caller caller = new Http2Caller(serve(Optional.empty()), HUGE, HUGE)) {
-      Call filling = begin(caller, 1);
-      Call failed = begin(caller, 3);
-      Call reset = begin(caller, 5);
-      // The socket's buffers grow for a moment, so this writes far more than they can ever hold.
-      filling.on(() -> filling.sendWhileReady(2, _ -> 16 << 20));
-      failed.stream.fail(Status.NOT_FOUND.asRuntimeException());
-      caller.widen(5, Integer.MAX_VALUE); // a mistake, which the manager answers with a reset
+      Call failed = begin(caller, 1);
+      Call other = begin(caller, 3);
+      String farMoreThanASocketHolds = "x".repeat(16 << 20);
+      failed.stream.fail(
+          Status.NOT_FOUND.withDescription(farMoreThanASocketHolds).asRuntimeException());
       assertThat(failed.on(() -> failed.frames.mayWrite(SMALL))).isFalse();
 
-      await().pollInterval(Duration.ofMillis(1)).until(() -> caller.ping().isEmpty());
+      assertThat(caller.ping()).isNotEmpty().noneMatch(Frame::isData);
       assertThat(failed.on(() -> failed.frames.mayWrite(SMALL))).isFalse();
-      assertThat(reset.on(() -> reset.frames.mayWrite(SMALL))).isFalse();
-      assertThat(filling.on(() -> filling.frames.mayWrite(SMALL))).isTrue();
+      assertThat(other.on(() -> other.frames.mayWrite(SMALL))).isTrue();
     }
   }
 
