@@ -163,7 +163,7 @@ final class FailoverBench implements Callable<Integer> {
   }
 
   /** The directory is removed in the end, so it must not contain other files. */
-  private static void requireNew(Path directory) throws IOException {
+  static void requireNew(Path directory) throws IOException {
     Files.createDirectories(directory);
     try (Stream<Path> there = Files.list(directory)) {
       if (there.findAny().isPresent()) {

@@ -51,6 +51,7 @@ abstract class OneClusterBench implements Callable<Integer> {
     checkOptions();
     Path directory =
         dir == null ? Files.createTempDirectory("primacy-bench-") : dir.toAbsolutePath();
+    FailoverBench.requireNew(directory);
     Path programs = PostgresPrograms.find().orElseThrow(FailoverBench::noPostgres);
     LocalClusterLayout.Wish wish =
         new LocalClusterLayout.Wish(
