@@ -111,7 +111,7 @@ final class ApiPort {
 
   private static ServerChannel listener(Limiter limiter) {
     ServerChannel listener = new NioServerSocketChannel();
-    listener.pipeline().addLast(limiter);
+    listener.pipeline().addLast(limiter, new HandshakePacer());
     return listener;
   }
 

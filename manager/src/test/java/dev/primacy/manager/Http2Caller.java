@@ -41,6 +41,10 @@ final class Http2Caller implements AutoCloseable {
     }
   }
 
+  int localPort() {
+    return socket.getLocalPort();
+  }
+
   /** Begins a call that claims to be on stream {@code claimed}. */
   void watch(int stream, int claimed) throws IOException {
     String headers =
