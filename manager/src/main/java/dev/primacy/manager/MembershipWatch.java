@@ -7,9 +7,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Follows the members of the Raft group, and detects that this manager is no longer one of them.
- * The other managers may have been down when it started. So it asks them again every second while
- * it knows no leader.
+ * Follows the members of the Raft group, stays connected to them, and detects that this manager is
+ * no longer one of them. The other managers may have been down when it started. So it asks them
+ * again every second while it knows no leader.
  */
 final class MembershipWatch implements AutoCloseable {
 
@@ -38,6 +38,7 @@ final class MembershipWatch implements AutoCloseable {
 
   private void look() {
     peers.follow(membership);
+    peers.keepConnected();
     if (membership.log().status().leader().isEmpty()) {
       outdated().ifPresent(outdated);
     }

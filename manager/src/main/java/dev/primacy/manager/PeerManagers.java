@@ -19,6 +19,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -36,6 +37,9 @@ final class PeerManagers implements AutoCloseable {
   private static final long START_MILLIS = 5_000;
   private static final long FORWARD_MILLIS = 15_000;
   private static final long JOIN_MILLIS = 10_000;
+  // The kernel repeats unanswered packets ever more rarely. When a silent host returns, a new
+  // connection reaches it sooner than one that has waited for longer than this.
+  private static final int SILENCE_MILLIS = 3_000;
 
   private final ManagerId self;
   private final ChannelCredentials credentials;
@@ -44,6 +48,7 @@ final class PeerManagers implements AutoCloseable {
   // Guarded by this.
   private final Map<Address, ManagedChannel> channels = new HashMap<>();
   private final Map<Address, StreamObserver<ShareProbesRequest>> probes = new HashMap<>();
+  private boolean isClosed;
   private volatile OtherManagers others;
   // The group to which this manager belongs; empty until it does.
   private volatile String group = "";
@@ -244,7 +249,9 @@ final class PeerManagers implements AutoCloseable {
         address,
         _ ->
             NettyChannelBuilder.forAddress(address.host(), address.port(), credentials)
+                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, SILENCE_MILLIS)
                 .keepAliveTime(10, TimeUnit.SECONDS)
+                .keepAliveTimeout(SILENCE_MILLIS, TimeUnit.MILLISECONDS)
                 .build());
   }
 
@@ -253,9 +260,24 @@ final class PeerManagers implements AutoCloseable {
    * probes.
    */
   synchronized void share(ShareProbesRequest shared) {
-    for (ManagerId manager : others.addresses().keySet()) {
-      others.find(manager).ifPresent(address -> openProbeStream(address).onNext(shared));
+    openProbeStreams().forEach(stream -> stream.onNext(shared));
+  }
+
+  /**
+   * Opens the streams for {@link #share} that are not open. A failover must not need a new
+   * connection, because the subscribers of a lost manager crowd the other ports at that moment.
+   */
+  synchronized void keepConnected() {
+    if (!isClosed) {
+      var _ = openProbeStreams();
     }
+  }
+
+  private List<StreamObserver<ShareProbesRequest>> openProbeStreams() {
+    return others.addresses().keySet().stream()
+        .flatMap(manager -> others.find(manager).stream())
+        .map(this::openProbeStream)
+        .toList();
   }
 
   private StreamObserver<ShareProbesRequest> openProbeStream(Address address) {
@@ -274,6 +296,7 @@ final class PeerManagers implements AutoCloseable {
 
   @Override
   public synchronized void close() {
+    isClosed = true;
     channels.values().forEach(ManagedChannel::shutdownNow);
   }
 
