@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ByteChannel;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 
 /**
  * A subscriber with a connection of its own, which speaks just enough HTTP/2 (RFC 9113) to follow
@@ -34,6 +35,8 @@ final class BareSubscriber {
   record Informed(long epoch, long atMillis) {}
 
   private final ByteChannel socket;
+  private final boolean reads;
+  private final long connectedNanos = System.nanoTime();
   private byte[] partOfFrame = NOTHING;
   private volatile Informed informed = new Informed(0, 0);
 
@@ -44,6 +47,7 @@ final class BareSubscriber {
    */
   BareSubscriber(ByteChannel socket, boolean reads) throws IOException {
     this.socket = socket;
+    this.reads = reads;
     socket.write(StandardCharsets.US_ASCII.encode("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
     send(
         SETTINGS,
@@ -74,6 +78,18 @@ final class BareSubscriber {
             .putInt(stream)
             .put(payload)
             .flip());
+  }
+
+  boolean isOlderThan(Duration age) {
+    return System.nanoTime() - connectedNanos > age.toNanos();
+  }
+
+  boolean reads() {
+    return reads;
+  }
+
+  boolean waitsFor(long epoch) {
+    return reads && informed.epoch() < epoch;
   }
 
   Informed informed() {

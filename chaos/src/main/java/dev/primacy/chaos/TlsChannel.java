@@ -5,7 +5,7 @@ import dev.primacy.tls.TlsFiles;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
-import java.io.EOFException;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -13,6 +13,7 @@ import java.nio.channels.ByteChannel;
 import java.nio.channels.SocketChannel;
 import java.util.Set;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLEngineResult.Status;
 import javax.net.ssl.SSLException;
@@ -24,11 +25,14 @@ import javax.net.ssl.SSLException;
 final class TlsChannel implements ByteChannel {
   private static final int BUFFER = 32 * 1024;
   private static final byte[] NOTHING = {};
-  private static final ThreadLocal<ByteBuffer> ENCRYPTED =
+  private static final ThreadLocal<ByteBuffer> RECEIVED =
+      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(BUFFER));
+  private static final ThreadLocal<ByteBuffer> TO_SEND =
       ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(BUFFER));
 
   private final SocketChannel socket;
   private final SSLEngine engine;
+  private final ByteArrayOutputStream waitsForHandshake = new ByteArrayOutputStream();
   private byte[] partOfRecord = NOTHING;
 
   static SslContext context(TlsFiles certificate) throws SSLException {
@@ -38,37 +42,32 @@ final class TlsChannel implements ByteChannel {
         .build();
   }
 
-  /** Does the handshake. The socket must be connected, and must block until this returns. */
+  /** Begins the handshake on a connected socket. {@link #read} continues it. */
   TlsChannel(SocketChannel socket, SslContext context) throws IOException {
     this.socket = socket;
     InetSocketAddress manager = (InetSocketAddress) socket.getRemoteAddress();
     engine =
         context.newEngine(ByteBufAllocator.DEFAULT, manager.getHostString(), manager.getPort());
-    shakeHands();
+    engine.beginHandshake();
+    continueHandshake();
   }
 
-  private void shakeHands() throws IOException {
-    ByteBuffer received = ByteBuffer.allocate(BUFFER).flip();
-    ByteBuffer unused = ByteBuffer.allocate(BUFFER);
-    engine.beginHandshake();
-    while (engine.getHandshakeStatus() != HandshakeStatus.NOT_HANDSHAKING) {
-      switch (engine.getHandshakeStatus()) {
-        case NEED_WRAP -> write(ByteBuffer.allocate(0));
-        case NEED_TASK -> {
-          engine.getDelegatedTask().run();
-          write(ByteBuffer.allocate(0));
-        }
-        default -> {
-          if (engine.unwrap(received, unused).getStatus() == Status.BUFFER_UNDERFLOW) {
-            if (socket.read(received.compact()) < 0) {
-              throw new EOFException("the manager hung up during the TLS handshake");
-            }
-            received.flip();
-          }
-        }
+  /** Does all that is possible without a further message from the manager. */
+  private void continueHandshake() throws IOException {
+    while (isInHandshake() && engine.getHandshakeStatus() != HandshakeStatus.NEED_UNWRAP) {
+      if (engine.getHandshakeStatus() == HandshakeStatus.NEED_TASK) {
+        engine.getDelegatedTask().run();
       }
+      send(ByteBuffer.allocate(0));
     }
-    keep(received);
+    if (!isInHandshake() && waitsForHandshake.size() > 0) {
+      send(ByteBuffer.wrap(waitsForHandshake.toByteArray()));
+      waitsForHandshake.reset();
+    }
+  }
+
+  private boolean isInHandshake() {
+    return engine.getHandshakeStatus() != HandshakeStatus.NOT_HANDSHAKING;
   }
 
   /**
@@ -76,30 +75,41 @@ final class TlsChannel implements ByteChannel {
    */
   @Override
   public int read(ByteBuffer plain) throws IOException {
-    ByteBuffer encrypted = ENCRYPTED.get().clear().put(partOfRecord);
+    ByteBuffer encrypted = RECEIVED.get().clear().put(partOfRecord);
     if (socket.read(encrypted) < 0) {
       return -1;
     }
     encrypted.flip();
     int before = plain.position();
     for (boolean isWhole = true; isWhole && encrypted.hasRemaining(); ) {
-      isWhole = engine.unwrap(encrypted, plain).getStatus() == Status.OK;
+      SSLEngineResult result = engine.unwrap(encrypted, plain);
+      isWhole = result.getStatus() == Status.OK;
+      if (result.getHandshakeStatus() != HandshakeStatus.NOT_HANDSHAKING) {
+        continueHandshake();
+      }
     }
-    keep(encrypted);
-    return plain.position() - before;
-  }
-
-  private void keep(ByteBuffer encrypted) {
     partOfRecord = encrypted.hasRemaining() ? new byte[encrypted.remaining()] : NOTHING;
     encrypted.get(partOfRecord);
+    return plain.position() - before;
   }
 
   @Override
   public int write(ByteBuffer plain) throws IOException {
-    ByteBuffer encrypted = ENCRYPTED.get().clear();
-    int taken = engine.wrap(plain, encrypted).bytesConsumed();
+    int length = plain.remaining();
+    if (isInHandshake()) {
+      byte[] bytes = new byte[length];
+      plain.get(bytes);
+      waitsForHandshake.writeBytes(bytes);
+    } else {
+      send(plain);
+    }
+    return length - plain.remaining();
+  }
+
+  private void send(ByteBuffer plain) throws IOException {
+    ByteBuffer encrypted = TO_SEND.get().clear();
+    engine.wrap(plain, encrypted);
     socket.write(encrypted.flip());
-    return taken;
   }
 
   @Override

@@ -2,8 +2,12 @@ package dev.primacy.chaos;
 
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.core.cluster.Address;
+import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.core.cluster.NodeId;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,10 +24,11 @@ import picocli.CommandLine.Option;
       "Connects subscribers to the three managers, and measures how soon they learn of a new primary.",
       "It counts from when the leader begins to apply the committed confirmation.",
       "As an upper bound, it also counts from the proposal.",
-      "Exit code 1: a subscriber was not told, or the managers began a failover."
+      "Exit code 1: a subscriber was not told, or the managers began a needless failover."
     })
 final class TopologyBench extends OneClusterBench {
   private static final int AT_ONCE = 200;
+  private static final int MANAGERS = 3;
 
   @Option(
       names = "--subscribers",
@@ -37,6 +42,13 @@ final class TopologyBench extends OneClusterBench {
   @Option(names = "--tls", description = "Secure all connections by certificates.")
   private boolean hasTls;
 
+  @Option(
+      names = "--lose-host",
+      description =
+          "At the end, kill the primary, its agent and its manager. The subscribers of that"
+              + " manager connect to the other two.")
+  private boolean losesHost;
+
   @Override
   boolean needsTls() {
     return hasTls;
@@ -44,7 +56,12 @@ final class TopologyBench extends OneClusterBench {
 
   @Override
   void checkOptions() {
-    requireAtMost("--subscribers", subscribers, 16_000);
+    requireAtMost("--subscribers", subscribers, losesHost ? 10_000 : 16_000);
+    if (losesHost && subscribers < MANAGERS) {
+      throw new CommandFailure(
+          Exit.USAGE,
+          "--lose-host needs a subscriber at each manager; give --subscribers 3 or more");
+    }
     requireAtMost("--trials", trials, 1000);
   }
 
@@ -63,6 +80,7 @@ final class TopologyBench extends OneClusterBench {
       List<Long> sinceCommit = new ArrayList<>();
       List<Long> sinceProposal = new ArrayList<>();
       for (int trial = 1; trial <= trials; trial++) {
+        collectOwnGarbage();
         cluster.switchover(ground.standby(_ -> true));
         List<Long> informed = all.awaitEpoch(epoch + trial, PATIENCE);
         long _ = awaitWell(cluster);
@@ -83,8 +101,55 @@ final class TopologyBench extends OneClusterBench {
       out.printf(
           "largest manager: %d MiB before, %d MiB now; failovers %d%n",
           memory, MemoryUsage.of(cluster).managers(), failovers);
-      return failovers == 0;
+      return failovers == 0 && (!losesHost || loseHost(ground, all));
     }
+  }
+
+  /**
+   * A collection in this process stops all subscribers together, for up to 0.1 s. Real subscribers
+   * share no heap. One switchover does not fill the young generation again.
+   */
+  private static void collectOwnGarbage() {
+    System.gc();
+  }
+
+  /** Returns whether one failover was enough. */
+  private boolean loseHost(ClusterUnderTest ground, BareSubscribers staying) throws IOException {
+    LocalCluster cluster = ground.cluster();
+    long epoch = awaitWell(cluster);
+    NodeId primary = cluster.primary();
+    List<Address> others = new ArrayList<>(cluster.plan().managerAddresses());
+    ManagerId beside = cluster.managerBeside(primary).orElseThrow();
+    Address lost =
+        cluster.plan().managers().stream()
+            .filter(m -> m.id().equals(beside))
+            .findFirst()
+            .orElseThrow()
+            .api();
+    others.remove(lost);
+    out.printf(
+        "killing the primary and %s; times count from now%n",
+        ground.isLeaderBesidePrimary() ? "the leading manager" : "a following manager");
+    ClusterUnderTest.Cure restart = ClusterUnderTest.HEALS_BY_ITSELF;
+    try (BareSubscribers moving = new BareSubscribers(cluster.plan().certificate())) {
+      staying.giveAway(lost, moving);
+      collectOwnGarbage();
+      long killed = WallClock.millis();
+      restart = ground.killHost(primary);
+      List<Long> moved = since(killed, moving.reconnectUntilEpoch(epoch + 1, others, PATIENCE));
+      List<Long> stayed = since(killed, staying.awaitEpoch(epoch + 1, PATIENCE));
+      out.printf(
+          "new primary after %d ms; largest manager: %d MiB%n",
+          cluster.explain().getOperation().getConfirmedAtMillis() - killed,
+          MemoryUsage.of(cluster).managers());
+      print(stayed.size() + " subscribers that stayed connected", stayed);
+      print(moved.size() + " subscribers that connected again", moved);
+    } finally {
+      restart.apply();
+    }
+    long failovers = awaitWell(cluster) - epoch;
+    out.println("failovers for the lost host: " + failovers);
+    return failovers == 1;
   }
 
   private void connect(LocalCluster cluster, BareSubscribers all, long epoch) throws IOException {

@@ -26,7 +26,8 @@ class SaturationIT {
   @Test
   void thousandsOfSubscribersLearnOfANewPrimary() throws IOException {
     assertThat(
-            CommandLine.populateCommand(new TopologyBench(), "--subscribers=4200", "--trials=1")
+            CommandLine.populateCommand(
+                    new TopologyBench(), "--subscribers=4200", "--trials=1", "--lose-host")
                 .measure(CLUSTER.ground()))
         .isTrue();
   }
