@@ -21,6 +21,8 @@ import java.util.TreeMap;
 public record Refusal(Reason reason, String message, Map<String, String> details) {
 
   private static final String DOMAIN = "primacy.dev";
+  // The message travels twice in the trailers. A gRPC client takes 8 KiB of them.
+  private static final int LONGEST_MESSAGE = 3000;
 
   /** Why a manager refuses a call. The names are part of the API's contract. */
   public enum Reason {
@@ -80,7 +82,7 @@ public record Refusal(Reason reason, String message, Map<String, String> details
     return new Refusal(reason, message, more);
   }
 
-  /** The exception with which a service ends the call. */
+  /** The exception with which a service ends the call. A very long message is cut. */
   public StatusRuntimeException toException() {
     ErrorInfo info =
         ErrorInfo.newBuilder()
@@ -91,7 +93,10 @@ public record Refusal(Reason reason, String message, Map<String, String> details
     return StatusProto.toStatusRuntimeException(
         com.google.rpc.Status.newBuilder()
             .setCode(reason.code.value())
-            .setMessage(message)
+            .setMessage(
+                message.length() > LONGEST_MESSAGE
+                    ? message.substring(0, LONGEST_MESSAGE) + "..."
+                    : message)
             .addDetails(Any.pack(info))
             .build());
   }

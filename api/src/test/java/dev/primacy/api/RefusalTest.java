@@ -23,6 +23,12 @@ class RefusalTest {
   }
 
   @Test
+  void cutsAMessageThatNoClientWouldTake() {
+    Refusal sent = Refusal.in(Refusal.of(OTHER, "x".repeat(10_000)).toException()).orElseThrow();
+    assertThat(sent.message()).hasSizeLessThan(3100).endsWith("x...");
+  }
+
+  @Test
   void keepsTheMessageOfAReasonFromTheFuture() {
     assertThat(Refusal.in(thrown("primacy.dev", "FROM_THE_FUTURE")))
         .contains(Refusal.of(OTHER, "no"));
