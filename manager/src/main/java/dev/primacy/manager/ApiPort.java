@@ -48,6 +48,7 @@ final class ApiPort {
   private static final int FLOW_CONTROL_WINDOW = 64 * 1024;
   private static final int HANDSHAKE_SECONDS = 5;
   private static final int IDLE_MINUTES = 10;
+  private static final int CLOSING_MILLIS = 5000;
 
   // Of the whole process: a manager that waits for its group has a server of its own before.
   private static final EventLoopGroup ACCEPTORS = threads("api-accept", 1);
@@ -68,7 +69,7 @@ final class ApiPort {
             .bossEventLoopGroup(ACCEPTORS)
             .workerEventLoopGroup(CONNECTIONS)
             .channelFactory(() -> listener(limiter))
-            .addTransportFilter(limiter.afterHandshake(DataFrameInterceptor::prepare))
+            .addTransportFilter(limiter.afterHandshake(ApiPort::prepare))
             .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
             .maxConnectionIdle(IDLE_MINUTES, TimeUnit.MINUTES)
             // Finds callers whose host is gone.
@@ -86,6 +87,13 @@ final class ApiPort {
             .intercept(new OrderLog(history))
             .intercept(new ControlCharacterFilter());
     return tls.isPresent() ? builder.intercept(new CallerCheck()) : builder;
+  }
+
+  private static Attributes prepare(ChannelHandlerContext http2, Attributes transport) {
+    // gRPC closes a connection only after it has sent a last frame. If the caller is frozen and its
+    // socket is full, that would never happen.
+    ((Http2ConnectionHandler) http2.handler()).gracefulShutdownTimeoutMillis(CLOSING_MILLIS);
+    return DataFrameInterceptor.prepare(http2, transport);
   }
 
   /**

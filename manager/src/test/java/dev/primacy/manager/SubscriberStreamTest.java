@@ -13,16 +13,14 @@ import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.PrivateCa;
 import dev.primacy.tls.TlsFiles;
-import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Attributes;
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
 import io.grpc.Server;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
+import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2CodecUtil;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2FrameTypes;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -56,7 +54,7 @@ final class SubscriberStreamTest {
   private static final int SMALL = 100;
 
   private final BlockingQueue<Call> calls = new LinkedBlockingQueue<>();
-  private final AtomicInteger sentByGrpc = new AtomicInteger();
+  private final GrpcMessageCounter sentByGrpc = new GrpcMessageCounter();
   private Optional<Server> running = Optional.empty();
 
   @AfterEach
@@ -86,7 +84,7 @@ final class SubscriberStreamTest {
       for (int n = 0; n < count; n++) {
         assertThat(received.next().getHeartbeat().getRevision()).isEqualTo(n);
       }
-      assertThat(sentByGrpc.get()).isBetween(count / 100, count / 2);
+      assertThat(sentByGrpc.count()).isBetween(count / 100, count / 2);
     } finally {
       channel.shutdownNow();
     }
@@ -150,7 +148,7 @@ final class SubscriberStreamTest {
         call.on(() -> call.sendWhileReady(call.sent + 1, _ -> SMALL));
         assertThat(caller.ping()).singleElement().matches(Frame::isData);
       }
-      assertThat(sentByGrpc).hasValue(1);
+      assertThat(sentByGrpc.count()).isEqualTo(1);
     }
   }
 
@@ -162,7 +160,7 @@ final class SubscriberStreamTest {
       second.on(() -> second.sendWhileReady(2, _ -> SMALL));
       first.on(() -> first.sendWhileReady(2, _ -> SMALL));
       assertThat(caller.ping()).extracting(Frame::stream).containsExactly(3, 1);
-      assertThat(sentByGrpc).hasValue(2);
+      assertThat(sentByGrpc.count()).isEqualTo(2);
     }
   }
 
@@ -199,6 +197,29 @@ final class SubscriberStreamTest {
     }
   }
 
+  @Test
+  void theConnectionOfADeadSubscriberIsClosedAlthoughItsSocketIsFull() throws Exception {
+    CompletableFuture<Attributes> closed = new CompletableFuture<>();
+    NettyServerBuilder port =
+        port(Optional.empty())
+            .keepAliveTime(1, TimeUnit.SECONDS)
+            .keepAliveTimeout(3, TimeUnit.SECONDS)
+            .addTransportFilter(
+                new ServerTransportFilter() {
+                  @Override
+                  public void transportTerminated(Attributes transport) {
+                    closed.complete(transport);
+                  }
+                });
+    try (Http2Caller caller = new Http2Caller(serve(port), HUGE, HUGE)) {
+      Call call = begin(caller, 1);
+      String farMoreThanASocketHolds = "x".repeat(16 << 20);
+      call.stream.fail(
+          Status.NOT_FOUND.withDescription(farMoreThanASocketHolds).asRuntimeException());
+      assertThat(closed).succeedsWithin(Duration.ofSeconds(30));
+    }
+  }
+
   /** Begins a call, and takes its first message. That one needs gRPC, which sends the headers. */
   private Call begin(Http2Caller caller, int stream) throws Exception {
     caller.watch(stream, 1);
@@ -227,6 +248,10 @@ final class SubscriberStreamTest {
   }
 
   private int serve(Optional<TlsFiles> tls) throws IOException {
+    return serve(port(tls));
+  }
+
+  private int serve(NettyServerBuilder port) throws IOException {
     var service =
         new TopologyServiceGrpc.TopologyServiceImplBase() {
           @Override
@@ -236,12 +261,13 @@ final class SubscriberStreamTest {
           }
         };
     Server server =
-        ApiPort.server(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, _ -> {})
-            .addService(ServerInterceptors.intercept(service, new GrpcCounter()))
-            .build()
-            .start();
+        port.addService(ServerInterceptors.intercept(service, sentByGrpc)).build().start();
     running = Optional.of(server);
     return server.getPort();
+  }
+
+  private static NettyServerBuilder port(Optional<TlsFiles> tls) {
+    return ApiPort.server(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, _ -> {});
   }
 
   /** The manager's end of a call. It numbers its messages. */
@@ -278,22 +304,6 @@ final class SubscriberStreamTest {
         bytesSent += 5 + message.getSerializedSize();
       }
       return sent;
-    }
-  }
-
-  private final class GrpcCounter implements ServerInterceptor {
-    @Override
-    public <Q, A> ServerCall.Listener<Q> interceptCall(
-        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-      return next.startCall(
-          new SimpleForwardingServerCall<>(call) {
-            @Override
-            public void sendMessage(A message) {
-              sentByGrpc.incrementAndGet();
-              super.sendMessage(message);
-            }
-          },
-          headers);
     }
   }
 }
