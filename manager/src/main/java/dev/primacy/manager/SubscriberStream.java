@@ -3,6 +3,7 @@ package dev.primacy.manager;
 import dev.primacy.api.v1.WatchTopologyResponse;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +28,12 @@ final class SubscriberStream {
       encoded = new byte[list.stream().mapToInt(m -> GRPC_PREFIX + m.getSerializedSize()).sum()];
       ByteBuffer out = ByteBuffer.wrap(encoded);
       list.forEach(m -> out.put((byte) 0).putInt(m.getSerializedSize()).put(m.toByteArray()));
+    }
+
+    Messages followedBy(WatchTopologyResponse last) {
+      List<WatchTopologyResponse> all = new ArrayList<>(list);
+      all.add(last);
+      return new Messages(all);
     }
   }
 

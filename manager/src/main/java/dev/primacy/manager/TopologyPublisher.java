@@ -13,6 +13,7 @@ import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.Epoch;
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.Names;
+import dev.primacy.core.control.PublishedTopologies;
 import dev.primacy.core.control.TopologyBuilder;
 import dev.primacy.core.control.TopologySubscriber;
 import dev.primacy.manager.ControlLoop.Snapshot;
@@ -31,6 +32,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -48,11 +50,16 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
 
   private static final long HEARTBEAT_MILLIS = 1000;
   private static final int UNKNOWN_CLUSTERS = 16;
+  // The manager must remember each cluster in which a subscriber is ahead of it.
+  private static final int MOST_CLUSTERS_AHEAD = 32;
 
   private final ManagerId self;
   private final Supplier<LogStatus> log;
   private final ConcurrentSkipListMap<ClusterId, ClusterTopology> topologies =
       new ConcurrentSkipListMap<>();
+  // What subscribers are sent. It takes the newest lag from the topologies with each heartbeat.
+  private final AtomicReference<PublishedTopologies> offered =
+      new AtomicReference<>(PublishedTopologies.NONE);
   private final Supplier<ScheduledExecutorService> threadOfCall;
   private final LongSupplier nanoTime;
   private final Map<ScheduledExecutorService, TopologySender> senders = new ConcurrentHashMap<>();
@@ -79,15 +86,20 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
             this::beat, HEARTBEAT_MILLIS, HEARTBEAT_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /** Takes the newest state of a cluster. A change of the lag alone waits for a heartbeat. */
+  /** Takes the newest state of a cluster. */
   void published(Snapshot snapshot) {
     if (snapshot.view().isSuperseded()) {
       withdraw(snapshot.view().state().id());
-      return;
+    } else {
+      publish(TopologyBuilder.of(snapshot.view()));
     }
-    ClusterTopology topology = TopologyBuilder.of(snapshot.view());
+  }
+
+  /** A change of the lag alone waits for a heartbeat. */
+  void publish(ClusterTopology topology) {
     ClusterTopology before = topologies.put(topology.cluster(), topology);
     if (before == null || !before.equalsButForLag(topology)) {
+      offered.updateAndGet(all -> all.with(List.of(topology)));
       boolean urgent = before == null || concernsWrites(before, topology);
       senders.values().forEach(sender -> sender.changed(urgent));
     }
@@ -104,8 +116,9 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
    * Stops publishing a cluster that other managers have taken over. Its subscribers are
    * disconnected, so that they look for another manager.
    */
-  private void withdraw(ClusterId cluster) {
+  void withdraw(ClusterId cluster) {
     if (topologies.remove(cluster) != null) {
+      offered.updateAndGet(all -> all.without(cluster));
       senders.values().forEach(sender -> sender.disconnect(cluster, unknown(cluster.name())));
     }
   }
@@ -134,6 +147,15 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
       return;
     }
     TopologySubscriber feed = feed(request);
+    if (feed.ahead().size() > MOST_CLUSTERS_AHEAD) {
+      answer.onError(
+          Status.UNAVAILABLE
+              .withDescription(
+                  "manager %s is behind this subscriber in %d clusters; use another manager"
+                      .formatted(self, feed.ahead().size()))
+              .asException());
+      return;
+    }
     LogStatus status = log.get();
     if (!room.tryAcquire()) {
       answer.onError(
@@ -144,15 +166,19 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
               .asException());
       return;
     }
-    senders
-        .computeIfAbsent(
-            threadOfCall.get(), thread -> new TopologySender(thread, topologies, nanoTime))
-        .add(
-            (ServerCallStreamObserver<WatchTopologyResponse>) answer,
-            DataFrameInterceptor.ofCall(),
-            feed,
-            () -> heartbeat(status),
-            room::release);
+    TopologySender sender =
+        senders.computeIfAbsent(
+            threadOfCall.get(), thread -> new TopologySender(thread, offered::get, nanoTime));
+    sender.add(
+        (ServerCallStreamObserver<WatchTopologyResponse>) answer,
+        DataFrameInterceptor.ofCall(),
+        feed,
+        () -> heartbeat(status),
+        room::release);
+    // The cluster may have been withdrawn since the check above.
+    feed.only()
+        .filter(cluster -> !topologies.containsKey(cluster))
+        .ifPresent(cluster -> sender.disconnect(cluster, unknown(cluster.name())));
   }
 
   /**
@@ -165,6 +191,10 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
         .reduce(status.applied(), Math::max);
   }
 
+  int subscribers() {
+    return MOST_SUBSCRIBERS - room.availablePermits();
+  }
+
   @Override
   public void close() {
     heartbeats.shutdownNow();
@@ -172,6 +202,7 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
 
   private void beat() {
     LogStatus status = log.get();
+    offered.updateAndGet(all -> all.with(topologies.values()));
     senders.values().forEach(sender -> sender.beat(() -> heartbeat(status)));
   }
 
@@ -196,10 +227,15 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
 
   private TopologySubscriber feed(WatchTopologyRequest request) {
     SortedMap<ClusterId, ClusterTopology.Point> seen = new TreeMap<>();
+    int unknown = 0;
     for (TopologyPoint point : request.getSeenList()) {
+      String name = point.getCluster();
+      boolean isWanted = request.getCluster().isEmpty() || request.getCluster().equals(name);
+      if (!isWanted || !Names.isName(name) || point.getEpoch() < 0) {
+        continue;
+      }
       // A request may name thousands of clusters that do not exist.
-      boolean hasRoom = seen.size() < UNKNOWN_CLUSTERS || find(point.getCluster()).isPresent();
-      if (hasRoom && Names.isName(point.getCluster()) && point.getEpoch() >= 0) {
+      if (find(name).isPresent() || ++unknown <= UNKNOWN_CLUSTERS) {
         seen.put(
             new ClusterId(point.getCluster()),
             new ClusterTopology.Point(new Epoch(point.getEpoch()), point.getRevision()));
@@ -209,6 +245,7 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
         request.getCluster().isEmpty()
             ? Optional.empty()
             : Optional.of(new ClusterId(request.getCluster())),
-        seen);
+        seen,
+        offered.get());
   }
 }

@@ -6,7 +6,9 @@ import dev.primacy.api.v1.TopologyHeartbeat;
 import dev.primacy.api.v1.WatchTopologyResponse;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterTopology;
+import dev.primacy.core.control.PublishedTopologies;
 import dev.primacy.core.control.TopologySubscriber;
+import dev.primacy.core.control.TopologySubscriber.UpdatePart;
 import dev.primacy.wire.TopologyMapper;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -20,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -52,9 +53,10 @@ final class TopologySender {
   // Agents share the thread. Their messages wait for at most so many subscribers, or this long.
   static final int BATCH = 50;
   private static final long BATCH_NANOS = Duration.ofMillis(5).toNanos();
+  private static final int MOST_CACHED_PARTS = 2000; // a few MiB
 
   private final ScheduledExecutorService thread;
-  private final SortedMap<ClusterId, ClusterTopology> topologies;
+  private final Supplier<PublishedTopologies> topologies;
   private final LongSupplier nanoTime;
 
   private final AtomicLong changes = new AtomicLong();
@@ -65,6 +67,10 @@ final class TopologySender {
 
   // Only the thread uses these. The order of arrival is also the order in memory, which is faster.
   private final Set<Subscriber> subscribers = new LinkedHashSet<>();
+  // New subscribers, and subscribers that read again. They do not wait for a round.
+  private Set<Subscriber> waitingToCatchUp = new LinkedHashSet<>();
+  private boolean isCatchingUp;
+  private PartCache parts = new PartCache(PublishedTopologies.NONE);
   private boolean isInRound;
   private long changesSent;
   private long restsUntil;
@@ -73,15 +79,12 @@ final class TopologySender {
   /** A heartbeat that waits for a round. Its message is made when it is sent. */
   private record Heartbeat(Supplier<TopologyHeartbeat> message, long latestNanos) {}
 
-  /** What a subscriber is sent, and its state afterwards. */
-  private record Update(SubscriberStream.Messages messages, TopologySubscriber after) {}
-
   /**
    * @param topologies the newest states, which another thread changes
    */
   TopologySender(
       ScheduledExecutorService thread,
-      SortedMap<ClusterId, ClusterTopology> topologies,
+      Supplier<PublishedTopologies> topologies,
       LongSupplier nanoTime) {
     this.thread = thread;
     this.topologies = topologies;
@@ -103,7 +106,9 @@ final class TopologySender {
     Subscriber subscriber = new Subscriber(call, frames, feed, onLeaving);
     thread.execute(() -> {
       subscribers.add(subscriber);
-      new Updates(Optional.of(heartbeat)).sendTo(subscriber);
+      subscriber.unsentHeartbeat = heartbeat;
+      waitingToCatchUp.add(subscriber);
+      catchUp();
     });
   }
 
@@ -132,12 +137,11 @@ final class TopologySender {
     }
   }
 
-  /** Disconnects the subscribers that were sent this cluster. Any thread may call this. */
+  /** Disconnects the subscribers that want this cluster. Any thread may call this. */
   void disconnect(ClusterId cluster, RuntimeException why) {
-    changed(false); // so that a running round does not send the cluster any more
     thread.execute(() -> {
       for (Subscriber subscriber : List.copyOf(subscribers)) {
-        if (subscriber.feed.sent().containsKey(cluster)) {
+        if (subscriber.feed.wants(cluster)) {
           subscriber.disconnect(why);
         }
       }
@@ -168,113 +172,118 @@ final class TopologySender {
       return;
     }
     // A heartbeat that waits goes along, because a round of its own would cost as much again.
-    new Round(Optional.ofNullable(heartbeatDue.getAndSet(null)).map(Heartbeat::message), hasChanged)
-        .run();
+    Optional<Supplier<TopologyHeartbeat>> message =
+        Optional.ofNullable(heartbeatDue.getAndSet(null)).map(Heartbeat::message);
+    changesSent = changes.get();
+    isInRound = true;
+    sendInBatches(List.copyOf(subscribers).iterator(), message, () -> endRound(now, hasChanged));
   }
 
-  /** One pass over all subscribers, a batch at a time. */
-  private final class Round implements Runnable {
-    private final Iterator<Subscriber> waiting = List.copyOf(subscribers).iterator();
-    private final long begun = nanoTime.getAsLong();
-    private final Optional<Supplier<TopologyHeartbeat>> heartbeat;
-    private final boolean withChanges;
-    private long changesSeen = changes.get();
-    private Updates updates;
+  private void endRound(long begun, boolean withChanges) {
+    long now = nanoTime.getAsLong();
+    long rest = withChanges ? Math.min(REST_PER_WORK * (now - begun), LONGEST_REST_NANOS) : 0;
+    restsUntil = now + Math.max(rest, restsUntil - now);
+    isInRound = false;
+    plan();
+  }
 
-    Round(Optional<Supplier<TopologyHeartbeat>> heartbeat, boolean withChanges) {
-      this.heartbeat = heartbeat;
-      this.withChanges = withChanges;
-      updates = new Updates(heartbeat);
-      changesSent = changesSeen;
-      isInRound = true;
+  /** Thousands of subscribers may connect or read again at once, so they need batches too. */
+  private void catchUp() {
+    if (isCatchingUp || waitingToCatchUp.isEmpty()) {
+      return;
     }
+    isCatchingUp = true;
+    Iterator<Subscriber> waiting = waitingToCatchUp.iterator();
+    waitingToCatchUp = new LinkedHashSet<>();
+    sendInBatches(waiting, Optional.empty(), () -> afterSocketReads(this::endCatchingUp));
+  }
 
-    @Override
-    public void run() {
-      if (changesSeen != changes.get()) { // the rest gets the newest state
-        changesSeen = changes.get();
-        updates = new Updates(heartbeat);
-      }
-      long batchEnds = nanoTime.getAsLong() + BATCH_NANOS;
-      for (int i = 0; i < BATCH && waiting.hasNext(); i++) {
-        updates.sendTo(waiting.next());
-        if (nanoTime.getAsLong() - batchEnds > 0) {
-          break;
-        }
-      }
-      if (waiting.hasNext()) {
-        // Netty reads its sockets before a scheduled task, but not before an executed one.
-        var _ = thread.schedule(this, 0, TimeUnit.NANOSECONDS);
-      } else {
-        end();
+  private void endCatchingUp() {
+    isCatchingUp = false;
+    catchUp();
+  }
+
+  private void sendInBatches(
+      Iterator<Subscriber> waiting,
+      Optional<Supplier<TopologyHeartbeat>> heartbeat,
+      Runnable atEnd) {
+    PublishedTopologies newest = topologies.get();
+    if (parts.published.version() != newest.version() || parts.isFull()) {
+      parts = new PartCache(newest);
+    }
+    long batchEnds = nanoTime.getAsLong() + BATCH_NANOS;
+    for (int i = 0; i < BATCH && waiting.hasNext(); i++) {
+      waiting.next().update(heartbeat);
+      if (nanoTime.getAsLong() - batchEnds > 0) {
+        break;
       }
     }
-
-    private void end() {
-      long now = nanoTime.getAsLong();
-      long rest = withChanges ? Math.min(REST_PER_WORK * (now - begun), LONGEST_REST_NANOS) : 0;
-      restsUntil = now + Math.max(rest, restsUntil - now);
-      isInRound = false;
-      plan();
+    if (waiting.hasNext()) {
+      afterSocketReads(() -> sendInBatches(waiting, heartbeat, atEnd));
+    } else {
+      atEnd.run();
     }
   }
 
-  /** The messages that are due now. Most subscribers are in the same state, and share them. */
-  private final class Updates {
-    private final Optional<Supplier<TopologyHeartbeat>> heartbeat;
-    private final Map<TopologySubscriber, Update> ofEqual = new HashMap<>();
-    // Comparing two states takes longer than sending, but most also share the same object.
-    private final IdentityHashMap<TopologySubscriber, Update> ofSame = new IdentityHashMap<>();
+  /** Netty reads its sockets before a scheduled task, but not before an executed one. */
+  private void afterSocketReads(Runnable task) {
+    var _ = thread.schedule(task, 0, TimeUnit.NANOSECONDS);
+  }
 
-    /**
-     * @param heartbeat follows the topologies; only with it, a changed lag is sent
-     */
-    Updates(Optional<Supplier<TopologyHeartbeat>> heartbeat) {
-      this.heartbeat = heartbeat;
+  /** The encoded parts of one version. Subscribers at the same position share them. */
+  private static final class PartCache {
+    private final PublishedTopologies published;
+    private final Map<TopologySubscriber, EncodedPart> ofEqual = new HashMap<>();
+    // Comparing two states is slow, but most subscribers also share the same object.
+    private final IdentityHashMap<TopologySubscriber, EncodedPart> ofSame = new IdentityHashMap<>();
+
+    PartCache(PublishedTopologies published) {
+      this.published = published;
     }
 
-    /** A subscriber that does not read gets nothing. When it reads again, it gets the newest. */
-    void sendTo(Subscriber subscriber) {
-      subscriber.wasSkipped = subscriber.hasLeft || !subscriber.stream.isReady();
-      if (subscriber.wasSkipped) {
-        return;
-      }
-      try {
-        Update update =
-            ofSame.computeIfAbsent(
-                subscriber.feed, feed -> ofEqual.computeIfAbsent(feed, this::update));
-        subscriber.stream.send(update.messages());
-        subscriber.feed = update.after();
-      } catch (RuntimeException | OutOfMemoryError e) {
-        // The others must still get theirs. The JVM does not exit if only Netty's memory is full.
-        LOG.error(
-            "a subscriber could not be sent the topology, and is disconnected so that it asks"
-                + " another manager; no data is lost; if this repeats, restart this manager",
-            e);
-        subscriber.disconnect(
-            Status.UNAVAILABLE
-                .withDescription("the manager could not send the topology; use another manager")
-                .asRuntimeException());
-      }
+    boolean isFull() {
+      return ofSame.size() > MOST_CACHED_PARTS;
     }
 
-    private Update update(TopologySubscriber feed) {
+    EncodedPart next(TopologySubscriber feed) {
+      EncodedPart part = ofSame.get(feed);
+      if (part == null) {
+        part = ofEqual.computeIfAbsent(feed, _ -> new EncodedPart(feed.next(published)));
+        ofSame.put(feed, part);
+      }
+      return part;
+    }
+  }
+
+  /** The messages of one part of an update. */
+  private static final class EncodedPart {
+    private final UpdatePart content;
+    private final SubscriberStream.Messages topologies;
+    private @Nullable Supplier<TopologyHeartbeat> lastHeartbeat;
+    private SubscriberStream.Messages withLastHeartbeat;
+
+    EncodedPart(UpdatePart content) {
+      this.content = content;
       List<WatchTopologyResponse> messages = new ArrayList<>();
-      TopologySubscriber after = feed;
-      for (ClusterTopology topology : feed.next(topologies, heartbeat.isPresent())) {
+      for (ClusterTopology topology : content.topologies()) {
         messages.add(
             encoded(
                 WatchTopologyResponse.TOPOLOGY_FIELD_NUMBER,
                 TopologyMapper.of(topology).toByteString()));
-        after = after.having(topology);
       }
-      if (heartbeat.isPresent()) {
-        messages.add(
-            encoded(
-                WatchTopologyResponse.HEARTBEAT_FIELD_NUMBER,
-                heartbeat.get().get().toByteString()));
+      topologies = new SubscriberStream.Messages(messages);
+      withLastHeartbeat = topologies;
+    }
+
+    SubscriberStream.Messages followedBy(Supplier<TopologyHeartbeat> heartbeat) {
+      if (!heartbeat.equals(lastHeartbeat)) {
+        withLastHeartbeat =
+            topologies.followedBy(
+                encoded(
+                    WatchTopologyResponse.HEARTBEAT_FIELD_NUMBER, heartbeat.get().toByteString()));
+        lastHeartbeat = heartbeat;
       }
-      return new Update(new SubscriberStream.Messages(messages), after);
+      return withLastHeartbeat;
     }
   }
 
@@ -295,6 +304,7 @@ final class TopologySender {
     private final Runnable onLeaving;
     private final AtomicBoolean resumeDue = new AtomicBoolean();
     private TopologySubscriber feed;
+    private @Nullable Supplier<TopologyHeartbeat> unsentHeartbeat;
     private boolean hasLeft;
     private boolean wasSkipped;
 
@@ -314,10 +324,50 @@ final class TopologySender {
       });
     }
 
+    /**
+     * Sends what is due, as long as the subscriber reads. When it reads again, it gets the rest.
+     */
+    private void update(Optional<Supplier<TopologyHeartbeat>> heartbeat) {
+      if (heartbeat.isPresent()) {
+        unsentHeartbeat = heartbeat.get();
+      }
+      try {
+        while (!hasLeft && (unsentHeartbeat != null || !feed.isUpToDate(parts.published))) {
+          wasSkipped = !stream.isReady();
+          if (wasSkipped) {
+            return;
+          }
+          send(parts.next(feed));
+        }
+      } catch (RuntimeException | OutOfMemoryError e) {
+        // The others must still get theirs. The JVM does not exit if only Netty's memory is full.
+        LOG.error(
+            "a subscriber could not be sent the topology, and is disconnected so that it asks"
+                + " another manager; no data is lost; if this repeats, restart this manager",
+            e);
+        disconnect(
+            Status.UNAVAILABLE
+                .withDescription("the manager could not send the topology; use another manager")
+                .asRuntimeException());
+      }
+    }
+
+    /** A heartbeat tells the subscriber that it is up to date, so it waits until that is true. */
+    private void send(EncodedPart part) {
+      if (unsentHeartbeat != null && part.content.after().isUpToDate(parts.published)) {
+        stream.send(part.followedBy(unsentHeartbeat));
+        unsentHeartbeat = null;
+      } else {
+        stream.send(part.topologies);
+      }
+      feed = part.content.after();
+    }
+
     private void resume() {
       resumeDue.set(false);
       if (wasSkipped) {
-        new Updates(Optional.empty()).sendTo(this);
+        waitingToCatchUp.add(this);
+        catchUp();
       }
     }
 
@@ -328,6 +378,7 @@ final class TopologySender {
 
     private void leave() {
       hasLeft = true;
+      waitingToCatchUp.remove(this);
       if (subscribers.remove(this)) {
         onLeaving.run();
       }

@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.TopologyHeartbeat;
 import dev.primacy.api.v1.WatchTopologyResponse;
-import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterTopology;
+import dev.primacy.core.control.PublishedTopologies;
 import dev.primacy.core.control.TopologyBuilder;
 import dev.primacy.core.control.TopologySubscriber;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -15,16 +15,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -32,9 +31,10 @@ import org.junit.jupiter.api.Test;
 final class TopologySenderTest {
 
   private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
-  private final SortedMap<ClusterId, ClusterTopology> topologies = new ConcurrentSkipListMap<>();
+  private final AtomicReference<PublishedTopologies> topologies =
+      new AtomicReference<>(PublishedTopologies.NONE);
   private final AtomicLong nanoTime = new AtomicLong();
-  private final TopologySender sender = new TopologySender(thread, topologies, nanoTime::get);
+  private final TopologySender sender = new TopologySender(thread, topologies::get, nanoTime::get);
   private final ClusterTopology topology = TopologyBuilder.of(aCluster().withPrimary("a").view());
   private final List<ReadyStream> streams = new ArrayList<>();
 
@@ -58,18 +58,33 @@ final class TopologySenderTest {
   }
 
   @Test
+  void anAgentsMessageDoesNotWaitForACrowdOfNewSubscribers() throws Exception {
+    publish();
+    CompletableFuture<Long> toldBeforeTheAgent = new CompletableFuture<>();
+    Runnable report = () -> thread.execute(() -> toldBeforeTheAgent.complete(told()));
+    thread.execute(() -> {
+      add(1, () -> {}); // the others queue up while this one is served
+      add(3 * TopologySender.BATCH, report);
+    });
+    assertThat(toldBeforeTheAgent.get(20, TimeUnit.SECONDS)).isEqualTo(1 + TopologySender.BATCH);
+    await().until(() -> told() == streams.size());
+  }
+
+  @Test
   void nobodyKeepsAClusterThatWasWithdrawnDuringARound() throws Exception {
     subscribe(
         2 * TopologySender.BATCH,
         () -> {
-          if (topologies.remove(topology.cluster()) != null) {
+          if (told() == 1) {
+            topologies.updateAndGet(all -> all.without(topology.cluster()));
             sender.disconnect(topology.cluster(), new IllegalStateException("withdrawn"));
           }
         });
     publish();
     await().until(() -> streams.getFirst().isDisconnected);
     settle(); // the second batch is queued already
-    assertThat(streams).allMatch(stream -> stream.isDisconnected == stream.wasTold);
+    assertThat(streams).allMatch(stream -> stream.isDisconnected);
+    assertThat(told()).isEqualTo(TopologySender.BATCH);
   }
 
   @Test
@@ -103,20 +118,25 @@ final class TopologySenderTest {
 
   private void subscribe(int count, Runnable onTopology)
       throws InterruptedException, ExecutionException {
+    add(count, onTopology);
+    await().until(() -> streams.getLast().heartbeats.get() > 0);
+    settle();
+  }
+
+  private void add(int count, Runnable onTopology) {
     for (int i = 0; i < count; i++) {
       streams.add(new ReadyStream(onTopology));
       sender.add(
           streams.getLast(),
           Optional.empty(),
-          TopologySubscriber.of(Optional.empty(), new TreeMap<>()),
+          TopologySubscriber.of(Optional.empty(), new TreeMap<>(), topologies.get()),
           TopologyHeartbeat::getDefaultInstance,
           () -> {});
     }
-    settle();
   }
 
   private void publish() {
-    topologies.put(topology.cluster(), topology);
+    topologies.updateAndGet(all -> all.with(List.of(topology)));
     sender.changed(true);
   }
 

@@ -3,6 +3,7 @@ package dev.primacy.core.control;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.ClusterTopology.Point;
+import dev.primacy.core.control.PublishedTopologies.VersionedTopology;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -12,84 +13,99 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * One subscriber to topology changes, with the clusters that it asked for and the states that it
- * has already received.
+ * What one subscriber has asked for, and how far it has come.
  *
- * <p>Updates are conflated. When the subscriber can take more, it gets the newest state of each
- * cluster, not every state in between. An older state of a cluster never follows a newer one, even
- * if the subscriber comes from another manager (I10).
+ * <p>An update gives it the newest state of each cluster that has changed, not every state in
+ * between. The update is sent in small parts, in order of cluster. So a subscriber that stops
+ * reading costs little memory, however many clusters there are.
  *
  * @param only the one cluster that it wants; empty for all clusters
- * @param seen the newest point of each cluster that it has seen, from any manager
- * @param sent the last topology of each cluster that this manager sent
+ * @param ahead the points that the subscriber has seen elsewhere, and that this manager has not
+ *     reached. The subscriber is sent nothing older (I10).
+ * @param sentVersion the subscriber was sent all changes up to this version of the {@link
+ *     PublishedTopologies}
+ * @param unfinished the update of which it has got only some parts
  */
 public record TopologySubscriber(
     Optional<ClusterId> only,
-    SortedMap<ClusterId, Point> seen,
-    SortedMap<ClusterId, ClusterTopology> sent) {
+    SortedMap<ClusterId, Point> ahead,
+    long sentVersion,
+    Optional<UnfinishedUpdate> unfinished) {
+
+  /** So a usual part has 1 to 2 KiB, and 6,000 stalled subscribers fit into the network buffers. */
+  public static final int CLUSTERS_PER_PART = 4;
+
+  /** An update that began at a version, and continues with a cluster. */
+  public record UnfinishedUpdate(long version, ClusterId next) {}
+
+  /** The topologies to send together, and the subscriber after it was sent them. */
+  public record UpdatePart(List<ClusterTopology> topologies, TopologySubscriber after) {
+    public UpdatePart {
+      topologies = List.copyOf(topologies);
+    }
+  }
 
   public TopologySubscriber {
-    seen = Collections.unmodifiableSortedMap(new TreeMap<>(seen));
-    sent = Collections.unmodifiableSortedMap(new TreeMap<>(sent));
-  }
-
-  /** Creates a subscriber that has just connected. */
-  public static TopologySubscriber of(Optional<ClusterId> only, SortedMap<ClusterId, Point> seen) {
-    return new TopologySubscriber(only, seen, Collections.emptySortedMap());
+    ahead = Collections.unmodifiableSortedMap(new TreeMap<>(ahead));
   }
 
   /**
-   * Returns the topologies to send now, in order of cluster.
+   * Creates a subscriber that has just connected.
    *
-   * @param published what this manager knows now
-   * @param refresh whether to send a topology in which only the lag has changed, as it does all the
-   *     time
+   * @param seen the newest point of each cluster that it has seen, from any manager
    */
-  public List<ClusterTopology> next(
-      SortedMap<ClusterId, ClusterTopology> published, boolean refresh) {
-    List<ClusterTopology> due = new ArrayList<>();
-    for (ClusterTopology topology : wanted(published)) {
-      if (isDue(topology, refresh)) {
-        due.add(topology);
-      }
-    }
-    return due;
+  public static TopologySubscriber of(
+      Optional<ClusterId> only, SortedMap<ClusterId, Point> seen, PublishedTopologies published) {
+    return new TopologySubscriber(only, notReached(seen, published), 0, Optional.empty());
   }
 
-  /** Returns the subscriber as it is after it was sent a topology. */
-  public TopologySubscriber having(ClusterTopology topology) {
-    TreeMap<ClusterId, ClusterTopology> more = new TreeMap<>(sent);
-    more.put(topology.cluster(), topology);
-    TreeMap<ClusterId, Point> newer = new TreeMap<>(seen);
-    newer.merge(topology.cluster(), topology.point(), (a, b) -> a.isBefore(b) ? b : a);
-    return new TopologySubscriber(only, newer, more);
+  public boolean wants(ClusterId cluster) {
+    return only.isEmpty() || only.get().equals(cluster);
+  }
+
+  /** Whether nothing is left to send. */
+  public boolean isUpToDate(PublishedTopologies published) {
+    return sentVersion == published.version();
   }
 
   /**
-   * Whether the subscriber has seen a newer state of some cluster than this manager knows. It is
-   * sent nothing about that cluster until this manager has caught up.
+   * Returns the next part of the unfinished update, or else the first part of a new one.
+   *
+   * @param published must not be older than in the previous call
    */
-  public boolean isAheadOf(SortedMap<ClusterId, ClusterTopology> published) {
-    return seen.entrySet().stream()
-        .filter(e -> only.isEmpty() || only.get().equals(e.getKey()))
-        .anyMatch(e -> {
-          ClusterTopology known = published.get(e.getKey());
-          return known == null || known.point().isBefore(e.getValue());
-        });
-  }
-
-  private Collection<ClusterTopology> wanted(SortedMap<ClusterId, ClusterTopology> published) {
-    return only.isEmpty()
-        ? published.values()
-        : Optional.ofNullable(published.get(only.get())).stream().toList();
-  }
-
-  private boolean isDue(ClusterTopology topology, boolean refresh) {
-    Point newest = seen.get(topology.cluster());
-    if (newest != null && topology.point().isBefore(newest)) {
-      return false;
+  public UpdatePart next(PublishedTopologies published) {
+    SortedMap<ClusterId, Point> stillAhead = notReached(ahead, published);
+    // Clusters that this update has passed may have changed since. The next update sends them.
+    long startVersion = unfinished.isEmpty() ? published.version() : unfinished.get().version();
+    List<ClusterTopology> due = new ArrayList<>();
+    for (VersionedTopology known : remaining(published)) {
+      ClusterId cluster = known.topology().cluster();
+      if (known.version() <= sentVersion || stillAhead.containsKey(cluster)) {
+        continue;
+      }
+      if (due.size() == CLUSTERS_PER_PART) {
+        Optional<UnfinishedUpdate> rest = Optional.of(new UnfinishedUpdate(startVersion, cluster));
+        return new UpdatePart(due, new TopologySubscriber(only, stillAhead, sentVersion, rest));
+      }
+      due.add(known.topology());
     }
-    ClusterTopology last = sent.get(topology.cluster());
-    return last == null || (refresh ? !topology.equals(last) : !topology.equalsButForLag(last));
+    return new UpdatePart(
+        due, new TopologySubscriber(only, stillAhead, startVersion, Optional.empty()));
+  }
+
+  private Collection<VersionedTopology> remaining(PublishedTopologies published) {
+    if (only.isPresent()) {
+      return published.clusters().subMap(only.get(), true, only.get(), true).values();
+    }
+    return unfinished.isEmpty()
+        ? published.clusters().values()
+        : published.clusters().tailMap(unfinished.get().next()).values();
+  }
+
+  private static SortedMap<ClusterId, Point> notReached(
+      SortedMap<ClusterId, Point> points, PublishedTopologies published) {
+    SortedMap<ClusterId, Point> left = new TreeMap<>(points);
+    left.entrySet().removeIf(point -> published.hasReached(point.getKey(), point.getValue()));
+    return left;
   }
 }

@@ -27,6 +27,9 @@ class TopologySubscriberTest {
   private static final ClusterId A = new ClusterId("a");
   private static final ClusterId B = new ClusterId("b");
 
+  private PublishedTopologies published = PublishedTopologies.NONE;
+  private TopologySubscriber feed = newcomer(Optional.empty());
+
   @ParameterizedTest(name = "seen {0}:{1}, known {2}:{3}: sent {4}")
   @CsvSource({
     "1, 10, 1, 9,  false",
@@ -41,72 +44,84 @@ class TopologySubscriberTest {
       long seenEpoch, long seenRevision, long epoch, long revision, boolean sent) {
     SortedMap<ClusterId, Point> seen = new TreeMap<>();
     seen.put(A, new Point(new Epoch(seenEpoch), seenRevision));
-    TopologySubscriber feed = TopologySubscriber.of(Optional.empty(), seen);
-    SortedMap<ClusterId, ClusterTopology> known = published(topology(A, epoch, revision));
+    publish(topology(A, epoch, revision));
+    feed = TopologySubscriber.of(Optional.empty(), seen, published);
+    assertThat(feed.ahead()).hasSize(sent ? 0 : 1);
+    assertThat(take()).hasSize(sent ? 1 : 0);
 
-    assertThat(feed.next(known, true)).hasSize(sent ? 1 : 0);
-    assertThat(feed.isAheadOf(known)).isEqualTo(!sent);
+    publish(topology(A, 4, 100));
+    assertThat(take()).containsExactly(topology(A, 4, 100));
+    assertThat(feed.ahead()).isEmpty();
   }
 
   @Test
   void beginsWithAllThatIsWantedInOrder() {
-    SortedMap<ClusterId, ClusterTopology> known = published(topology(B, 1, 7), topology(A, 2, 9));
-    assertThat(newcomer(Optional.empty()).next(known, false))
-        .containsExactly(topology(A, 2, 9), topology(B, 1, 7));
-    assertThat(newcomer(Optional.of(B)).next(known, false)).containsExactly(topology(B, 1, 7));
-    assertThat(newcomer(Optional.of(new ClusterId("c"))).next(known, false)).isEmpty();
+    publish(topology(B, 1, 7), topology(A, 2, 9));
+    assertThat(take()).containsExactly(topology(A, 2, 9), topology(B, 1, 7));
+    feed = newcomer(Optional.of(B));
+    assertThat(take()).containsExactly(topology(B, 1, 7));
+    feed = newcomer(Optional.of(new ClusterId("c")));
+    assertThat(take()).isEmpty();
   }
 
   @Test
   void isSentAClusterThatWasCreatedLater() {
-    TopologySubscriber feed = newcomer(Optional.empty()).having(topology(A, 1, 5));
-    assertThat(feed.next(published(topology(A, 1, 5), topology(B, 1, 8)), false))
-        .containsExactly(topology(B, 1, 8));
+    send(topology(A, 1, 5));
+    publish(topology(A, 1, 5), topology(B, 1, 8));
+    assertThat(take()).containsExactly(topology(B, 1, 8));
   }
 
   @Test
   void isSentTheNewestAndNothingOnTheWay() {
-    TopologySubscriber feed = newcomer(Optional.of(A)).having(topology(A, 1, 5));
-    SortedMap<ClusterId, ClusterTopology> known = published(topology(A, 1, 6));
-    known.put(A, topology(A, 3, 9));
-    assertThat(feed.next(known, false)).containsExactly(topology(A, 3, 9));
-    assertThat(feed.having(topology(A, 3, 9)).next(known, true)).isEmpty();
+    send(topology(A, 1, 5));
+    publish(topology(A, 1, 6));
+    publish(topology(A, 3, 9));
+    assertThat(take()).containsExactly(topology(A, 3, 9));
+    assertThat(take()).isEmpty();
   }
 
   @Test
   void neverGoesBackToWhatThisManagerSaidBefore() {
-    TopologySubscriber feed = newcomer(Optional.of(A)).having(topology(A, 2, 9));
-    assertThat(feed.next(published(topology(A, 1, 12)), true)).isEmpty();
-    assertThat(feed.next(published(topology(A, 2, 8)), true)).isEmpty();
+    send(topology(A, 2, 9));
+    publish(topology(A, 1, 12));
+    assertThat(take()).isEmpty();
+    publish(topology(A, 2, 8));
+    assertThat(take()).isEmpty();
   }
 
   @Test
-  void remembersTheNewestOfAllThatItWasSent() {
-    SortedMap<ClusterId, Point> seen = new TreeMap<>();
-    seen.put(A, new Point(new Epoch(1), 5));
-    TopologySubscriber feed = TopologySubscriber.of(Optional.of(A), seen).having(topology(A, 2, 9));
-    assertThat(feed.next(published(topology(A, 1, 12)), true)).isEmpty();
-    assertThat(feed.having(topology(A, 1, 7)).next(published(topology(A, 1, 12)), true)).isEmpty();
-  }
-
-  @Test
-  void lagAloneIsWorthAMessageOnlyNowAndThen() {
+  void aChangeOfTheLagIsToldApartFromOtherChanges() {
     ClusterTopology before = reading(topology(A, 1, 5), true, 10);
-    TopologySubscriber feed = newcomer(Optional.of(A)).having(before);
     ClusterTopology moreLag = reading(topology(A, 1, 5), true, 99);
-    ClusterTopology unreadable = reading(topology(A, 1, 5), false, 10);
-
-    assertThat(feed.next(published(moreLag), false)).isEmpty();
-    assertThat(feed.next(published(moreLag), true)).containsExactly(moreLag);
-    assertThat(feed.next(published(unreadable), false)).containsExactly(unreadable);
+    assertThat(before.equalsButForLag(moreLag)).isTrue();
+    assertThat(before.equalsButForLag(reading(topology(A, 1, 5), false, 10))).isFalse();
+    send(before);
+    publish(moreLag);
+    assertThat(take()).containsExactly(moreLag);
   }
 
+  /** All clusters change faster than the subscriber reads. */
   @Test
-  void isAheadOnlyInWhatItWants() {
-    SortedMap<ClusterId, Point> seen = new TreeMap<>();
-    seen.put(B, new Point(new Epoch(1), 7));
-    assertThat(TopologySubscriber.of(Optional.of(A), seen).isAheadOf(published())).isFalse();
-    assertThat(TopologySubscriber.of(Optional.of(B), seen).isAheadOf(published())).isTrue();
+  void aSlowSubscriberGetsEveryClusterInTurnAndTheNewestInTheEnd() {
+    int parts = 5;
+    int clusters = parts * TopologySubscriber.CLUSTERS_PER_PART;
+    SortedMap<ClusterId, Long> revisions = new TreeMap<>();
+    for (int revision = 1; revision <= parts; revision++) {
+      for (int i = 0; i < clusters; i++) {
+        publish(topology(new ClusterId("c" + i), 1, revision));
+      }
+      List<ClusterTopology> part = take();
+      assertThat(part).hasSize(TopologySubscriber.CLUSTERS_PER_PART);
+      part.forEach(sent -> revisions.put(sent.cluster(), sent.revision()));
+    }
+    assertThat(revisions).hasSize(clusters);
+
+    for (int part = 0; part < parts; part++) {
+      assertThat(feed.isUpToDate(published)).isFalse();
+      take().forEach(sent -> revisions.put(sent.cluster(), sent.revision()));
+    }
+    assertThat(feed.isUpToDate(published)).isTrue();
+    assertThat(revisions.values()).containsOnly((long) parts);
   }
 
   /** A subscriber moves between managers, each of which is behind the log by another amount. */
@@ -117,15 +132,16 @@ class TopologySubscriberTest {
     List<ClusterTopology> log = log(random);
     SortedMap<ClusterId, Point> seen = new TreeMap<>();
     for (int hop = 0; hop < 50; hop++) {
-      TopologySubscriber feed = TopologySubscriber.of(Optional.empty(), seen);
+      published = PublishedTopologies.NONE;
+      feed = TopologySubscriber.of(Optional.empty(), seen, published);
       int applied = random.nextInt(log.size());
       for (; applied < log.size() && random.nextInt(8) > 0; applied++) {
         ClusterTopology known = log.get(applied);
-        for (ClusterTopology sent : feed.next(published(known), random.nextBoolean())) {
+        publish(known);
+        for (ClusterTopology sent : take()) {
           Point before = seen.put(A, sent.point());
           assertThat(before == null || !sent.point().isBefore(before)).isTrue();
           assertThat(sent).isEqualTo(known);
-          feed = feed.having(sent);
         }
       }
     }
@@ -158,15 +174,22 @@ class TopologySubscriberTest {
   }
 
   private static TopologySubscriber newcomer(Optional<ClusterId> only) {
-    return TopologySubscriber.of(only, new TreeMap<>());
+    return TopologySubscriber.of(only, new TreeMap<>(), PublishedTopologies.NONE);
   }
 
-  private static SortedMap<ClusterId, ClusterTopology> published(ClusterTopology... topologies) {
-    SortedMap<ClusterId, ClusterTopology> known = new TreeMap<>();
-    for (ClusterTopology topology : topologies) {
-      known.put(topology.cluster(), topology);
-    }
-    return known;
+  private void publish(ClusterTopology... topologies) {
+    published = published.with(List.of(topologies));
+  }
+
+  private void send(ClusterTopology topology) {
+    publish(topology);
+    assertThat(take()).containsExactly(topology);
+  }
+
+  private List<ClusterTopology> take() {
+    TopologySubscriber.UpdatePart part = feed.next(published);
+    feed = part.after();
+    return part.topologies();
   }
 
   private static ClusterTopology topology(ClusterId cluster, long epoch, long revision) {

@@ -1,0 +1,192 @@
+package dev.primacy.manager;
+
+import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.primacy.api.v1.TopologyPoint;
+import dev.primacy.api.v1.TopologyServiceGrpc;
+import dev.primacy.api.v1.WatchTopologyRequest;
+import dev.primacy.api.v1.WatchTopologyResponse;
+import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.cluster.ClusterId;
+import dev.primacy.core.cluster.ClusterTopology;
+import dev.primacy.core.cluster.ClusterTopology.Member;
+import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.control.TopologyBuilder;
+import dev.primacy.core.control.TopologySubscriber;
+import io.grpc.ManagedChannel;
+import io.grpc.Server;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests subscribers that follow a thousand clusters, on a manager's real port. */
+final class SubscriberOfManyClustersTest {
+
+  private static final int CLUSTERS = 1000;
+  private static final int SMALL_WINDOW = 4096;
+  private static final ClusterTopology ONE = TopologyBuilder.of(aCluster().withPrimary("a").view());
+
+  private final GrpcMessageCounter sentByGrpc = new GrpcMessageCounter();
+  private final TopologyPublisher publisher =
+      new TopologyPublisher(
+          new ManagerId("m1"),
+          () ->
+              new LogStatus(
+                  LogStatus.Role.FOLLOWER, 1, Optional.empty(), 1, 1, List.of(), -1, true),
+          this::threadOfCall,
+          System::nanoTime);
+  private volatile Runnable whileSubscribing = () -> {};
+  private Server server;
+  private ManagedChannel channel;
+
+  @BeforeEach
+  void serve() throws IOException {
+    for (int i = 0; i < CLUSTERS; i++) {
+      publish("c" + i, 0);
+    }
+    InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    server =
+        ApiPort.server(address, Optional.empty(), _ -> {})
+            .intercept(sentByGrpc)
+            .addService(publisher)
+            .build()
+            .start();
+    channel =
+        NettyChannelBuilder.forAddress("127.0.0.1", server.getPort())
+            .usePlaintext()
+            .flowControlWindow(SMALL_WINDOW)
+            .build();
+  }
+
+  @AfterEach
+  void stop() {
+    channel.shutdownNow();
+    server.shutdownNow();
+    publisher.close();
+  }
+
+  @Test
+  void theManagerHoldsOnlyAFewMessagesForOneThatDoesNotRead() throws IOException {
+    try (Http2Caller caller = new Http2Caller(server.getPort(), 0, 0)) {
+      caller.watch(1, 1);
+      await().until(() -> sentByGrpc.count() > 0);
+      publish("one-more", 0);
+      var _ = caller.ping(); // the thread that answers it also sends the topologies
+      assertThat(sentByGrpc.count()).isEqualTo(TopologySubscriber.CLUSTERS_PER_PART);
+      assertThat(publisher.subscribers()).isEqualTo(1);
+    }
+    await().until(() -> publisher.subscribers() == 0);
+  }
+
+  @Test
+  void theFirstHeartbeatFollowsAllTopologies() {
+    assertThat(untilHeartbeat(watch())).hasSize(CLUSTERS).doesNotHaveDuplicates().isSorted();
+  }
+
+  @Test
+  void aChangeOfTheLagComesWithAHeartbeat() {
+    Iterator<WatchTopologyResponse> received = watch();
+    var _ = untilHeartbeat(received);
+    publish("c500", 99);
+    assertThat(await().until(() -> untilHeartbeat(received), clusters -> !clusters.isEmpty()))
+        .containsExactly("c500");
+  }
+
+  @Test
+  void noHeartbeatOvertakesAChangeThatCameInTheMiddleOfAnUpdate() {
+    Iterator<WatchTopologyResponse> received = watch();
+    assertThat(received.next().getTopology().getCluster()).isEqualTo("c0");
+    publish("before-c0", 0);
+    assertThat(untilHeartbeat(received)).endsWith("before-c0");
+  }
+
+  @Test
+  void oneThatIsFarAheadIsSentToAnotherManager() {
+    WatchTopologyRequest.Builder request = havingSeenAll(ONE.revision() + 1);
+    assertThatThrownBy(() -> watch(request).next())
+        .hasMessageContainingAll("UNAVAILABLE", "behind this subscriber in 1000 clusters");
+    assertThat(untilHeartbeat(watch(request.setCluster("c7")))).isEmpty();
+  }
+
+  @Test
+  void aClusterThatTheManagerLearnsOfLaterDoesNotGoBack() {
+    Iterator<WatchTopologyResponse> received =
+        watch(havingSeenAll(ONE.revision()).addSeen(point("late", ONE.revision() + 1)));
+    var _ = untilHeartbeat(received);
+    publish("late", 0);
+    publish("later", 0);
+    assertThat(await().until(() -> untilHeartbeat(received), clusters -> !clusters.isEmpty()))
+        .containsExactly("later");
+  }
+
+  @Test
+  void oneWhoseClusterIsWithdrawnWhileItSubscribesIsDisconnected() {
+    whileSubscribing = () -> publisher.withdraw(new ClusterId("c7"));
+    assertThatThrownBy(() ->
+            watch(WatchTopologyRequest.newBuilder().setCluster("c7")).forEachRemaining(_ -> {}))
+        .hasMessageContainingAll("NOT_FOUND", "and more");
+  }
+
+  private static WatchTopologyRequest.Builder havingSeenAll(long revision) {
+    WatchTopologyRequest.Builder request = WatchTopologyRequest.newBuilder();
+    for (int i = 0; i < CLUSTERS; i++) {
+      request.addSeen(point("c" + i, revision));
+    }
+    return request;
+  }
+
+  private static TopologyPoint.Builder point(String cluster, long revision) {
+    return TopologyPoint.newBuilder().setCluster(cluster).setEpoch(1).setRevision(revision);
+  }
+
+  private ScheduledExecutorService threadOfCall() {
+    whileSubscribing.run();
+    return ApiPort.threadOfCall();
+  }
+
+  private Iterator<WatchTopologyResponse> watch() {
+    return watch(WatchTopologyRequest.newBuilder());
+  }
+
+  private Iterator<WatchTopologyResponse> watch(WatchTopologyRequest.Builder request) {
+    return TopologyServiceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(20, TimeUnit.SECONDS)
+        .watch(request.build());
+  }
+
+  private static List<String> untilHeartbeat(Iterator<WatchTopologyResponse> received) {
+    List<String> clusters = new ArrayList<>();
+    for (var message = received.next(); message.hasTopology(); message = received.next()) {
+      clusters.add(message.getTopology().getCluster());
+    }
+    return clusters;
+  }
+
+  private void publish(String cluster, long lag) {
+    Member standby = new Member(new NodeId("b"), "b.example:5432", true, OptionalLong.of(lag), "");
+    publisher.publish(
+        new ClusterTopology(
+            new ClusterId(cluster),
+            ONE.epoch(),
+            ONE.begun(),
+            ONE.revision(),
+            ONE.phase(),
+            ONE.primary(),
+            List.of(standby)));
+  }
+}
