@@ -1,12 +1,21 @@
 package dev.primacy.localcluster;
 
+import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.TopologyServiceGrpc;
+import dev.primacy.api.v1.WatchTopologyRequest;
+import dev.primacy.api.v1.WatchTopologyResponse;
+import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import io.grpc.ChannelCredentials;
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -122,8 +131,14 @@ public final class StartupCacheTraining {
 
   private void run() {
     PlannedManager leader = leader();
-    PlannedNode successor = failOver();
-    move();
+    ManagedChannel subscriber = subscribe(leader.api());
+    PlannedNode successor;
+    try {
+      successor = failOver();
+      move();
+    } finally {
+      subscriber.shutdownNow();
+    }
     changeLeader(leader.id());
     progress.accept("saving the start-up caches");
     RestartableProcess manager = cluster.processes().manager(leader.id());
@@ -133,6 +148,27 @@ public final class StartupCacheTraining {
     agent.terminate();
     keep(MANAGER, manager, leader.directory());
     keep(AGENT, agent, successor.directory());
+  }
+
+  /** Gives the manager a subscriber, so that the cache also covers sending a new primary. */
+  private ManagedChannel subscribe(Address manager) {
+    ChannelCredentials credentials = ConnectionSecurity.toManager(cluster.plan().certificate());
+    ManagedChannel channel =
+        Grpc.newChannelBuilderForAddress(manager.host(), manager.port(), credentials).build();
+    TopologyServiceGrpc.newStub(channel)
+        .watch(WatchTopologyRequest.getDefaultInstance(), new IgnoredAnswers());
+    return channel;
+  }
+
+  private static final class IgnoredAnswers implements StreamObserver<WatchTopologyResponse> {
+    @Override
+    public void onNext(WatchTopologyResponse message) {}
+
+    @Override
+    public void onError(Throwable failure) {}
+
+    @Override
+    public void onCompleted() {}
   }
 
   private PlannedManager leader() {
