@@ -34,26 +34,29 @@ final class BareSubscriber {
   /** The newest epoch, and when it first arrived, in milliseconds since 1970. */
   record Informed(long epoch, long atMillis) {}
 
+  /** How a subscriber treats what it is sent. */
+  enum Behaviour {
+    READS,
+    /** It answers pings, but never takes a message. */
+    SLOW,
+    /** After the first topology, it no longer reads its socket, like a frozen process. */
+    DEAD
+  }
+
   private final ByteChannel socket;
-  private final boolean reads;
+  private final Behaviour behaviour;
   private final long connectedNanos = System.nanoTime();
   private byte[] partOfFrame = NOTHING;
   private volatile Informed informed = new Informed(0, 0);
 
-  /**
-   * Subscribes to all clusters.
-   *
-   * @param reads false for a subscriber that never takes a message
-   */
-  BareSubscriber(ByteChannel socket, boolean reads) throws IOException {
+  /** Subscribes to all clusters. */
+  BareSubscriber(ByteChannel socket, Behaviour behaviour) throws IOException {
     this.socket = socket;
-    this.reads = reads;
+    this.behaviour = behaviour;
+    int window = behaviour == Behaviour.SLOW ? 0 : WINDOW;
     socket.write(StandardCharsets.US_ASCII.encode("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
     send(
-        SETTINGS,
-        0,
-        0,
-        ByteBuffer.allocate(6).putShort(INITIAL_WINDOW_SIZE).putInt(reads ? WINDOW : 0).flip());
+        SETTINGS, 0, 0, ByteBuffer.allocate(6).putShort(INITIAL_WINDOW_SIZE).putInt(window).flip());
     send(WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(4).putInt(WINDOW).flip());
     String headers =
         literal(":method", "POST")
@@ -85,11 +88,19 @@ final class BareSubscriber {
   }
 
   boolean reads() {
-    return reads;
+    return behaviour == Behaviour.READS;
+  }
+
+  Behaviour behaviour() {
+    return behaviour;
+  }
+
+  boolean hasDied() {
+    return behaviour == Behaviour.DEAD && informed.epoch() > 0;
   }
 
   boolean waitsFor(long epoch) {
-    return reads && informed.epoch() < epoch;
+    return reads() && informed.epoch() < epoch;
   }
 
   Informed informed() {

@@ -1,5 +1,6 @@
 package dev.primacy.chaos;
 
+import dev.primacy.chaos.BareSubscriber.Behaviour;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
@@ -8,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.ByteChannel;
+import java.nio.channels.CancelledKeyException;
 import java.nio.channels.ClosedSelectorException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -45,17 +47,18 @@ final class BareSubscribers implements AutoCloseable {
     Thread.ofPlatform().name("subscribers").daemon().start(this::run);
   }
 
-  void add(Address manager, boolean reads) throws IOException {
-    connections.add(connect(connections.size(), manager, reads));
+  void add(Address manager, Behaviour behaviour) throws IOException {
+    connections.add(connect(connections.size(), manager, behaviour));
   }
 
-  private SelectionKey connect(int number, Address manager, boolean reads) throws IOException {
+  private SelectionKey connect(int number, Address manager, Behaviour behaviour)
+      throws IOException {
     SocketChannel socket = SocketChannel.open().setOption(StandardSocketOptions.TCP_NODELAY, true);
     try {
       socket.bind(new InetSocketAddress("127.0.1." + (1 + number / PER_ADDRESS), 0));
       socket.connect(new InetSocketAddress(manager.host(), manager.port()));
       ByteChannel connection = tls.isEmpty() ? socket : new TlsChannel(socket, tls.get());
-      BareSubscriber subscriber = new BareSubscriber(connection, reads);
+      BareSubscriber subscriber = new BareSubscriber(connection, behaviour);
       SelectionKey key =
           socket.configureBlocking(false).register(selector, SelectionKey.OP_READ, subscriber);
       selector.wakeup();
@@ -75,7 +78,7 @@ final class BareSubscribers implements AutoCloseable {
       while (selector.isOpen()) {
         selector.select(this::read);
       }
-    } catch (IOException | ClosedSelectorException e) {
+    } catch (IOException | ClosedSelectorException | CancelledKeyException e) {
       failure = Optional.of(new IOException(e));
     }
   }
@@ -83,6 +86,9 @@ final class BareSubscribers implements AutoCloseable {
   private void read(SelectionKey key) {
     try {
       subscriber(key).read(received);
+      if (subscriber(key).hasDied()) {
+        key.interestOps(0);
+      }
     } catch (IOException e) {
       failure = Optional.of(e);
       key.cancel();
@@ -145,7 +151,7 @@ final class BareSubscribers implements AutoCloseable {
     SelectionKey lost = connections.get(number);
     try {
       lost.channel().close();
-      connections.set(number, connect(number, manager, subscriber(lost).reads()));
+      connections.set(number, connect(number, manager, subscriber(lost).behaviour()));
     } catch (IOException e) {
       failure = Optional.of(e); // a crowded port refuses; the next pass tries again
     }

@@ -1,5 +1,6 @@
 package dev.primacy.chaos;
 
+import dev.primacy.chaos.BareSubscriber.Behaviour;
 import dev.primacy.core.cluster.Address;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -30,7 +31,7 @@ final class PlainSocketBroadcast {
                 .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         BareSubscribers all = new BareSubscribers(Optional.empty())) {
       for (int i = 0; i < subscribers; i++) {
-        all.add(new Address("127.0.0.1", server.socket().getLocalPort()), true);
+        all.add(new Address("127.0.0.1", server.socket().getLocalPort()), Behaviour.READS);
         accepted.add(server.accept().setOption(StandardSocketOptions.TCP_NODELAY, true));
       }
       List<Long> delays = new ArrayList<>();

@@ -1,6 +1,7 @@
 package dev.primacy.chaos;
 
 import dev.primacy.api.v1.OperationRecord;
+import dev.primacy.chaos.BareSubscriber.Behaviour;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.NodeId;
@@ -10,9 +11,12 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -33,7 +37,7 @@ final class TopologyBench extends OneClusterBench {
   @Option(
       names = "--subscribers",
       paramLabel = "N",
-      description = "How many. A tenth as many more never take a message. Default: 10000.")
+      description = "How many. A tenth as many more are slow or dead. Default: 10000.")
   private int subscribers = 10_000;
 
   @Option(names = "--trials", paramLabel = "N", description = "How many switchovers. Default: 10.")
@@ -48,6 +52,11 @@ final class TopologyBench extends OneClusterBench {
           "At the end, kill the primary, its agent and its manager. The subscribers of that"
               + " manager connect to the other two.")
   private boolean losesHost;
+
+  @Option(
+      names = "--await-dead",
+      description = "Also wait until the managers have dropped the dead subscribers: about 80 s.")
+  private boolean awaitsDead;
 
   @Override
   boolean needsTls() {
@@ -76,7 +85,11 @@ final class TopologyBench extends OneClusterBench {
         "physical floor of half as many (%d plain sockets)".formatted(half),
         PlainSocketBroadcast.measure(half, PATIENCE));
     try (BareSubscribers all = new BareSubscribers(cluster.plan().certificate())) {
+      ManagerMetricPages before = ManagerMetricPages.of(cluster);
       connect(cluster, all, epoch);
+      long connectedAt = WallClock.millis();
+      ManagerMetricPages connected = ManagerMetricPages.of(cluster);
+      long memoryWhenConnected = MemoryUsage.of(cluster).managers();
       List<Long> sinceCommit = new ArrayList<>();
       List<Long> sinceProposal = new ArrayList<>();
       for (int trial = 1; trial <= trials; trial++) {
@@ -99,10 +112,35 @@ final class TopologyBench extends OneClusterBench {
       print(subscribers + " subscribers, from the proposal", sinceProposal);
       long failovers = awaitWell(cluster) - epoch - trials;
       out.printf(
-          "largest manager: %d MiB before, %d MiB now; failovers %d%n",
-          memory, MemoryUsage.of(cluster).managers(), failovers);
+          "the primary's agent while they connected: %s%nthe primary's agent afterwards: %s%n",
+          connected.reportIntervalsSince(before),
+          ManagerMetricPages.of(cluster).reportIntervalsSince(connected));
+      if (awaitsDead) {
+        awaitDead(cluster, before.subscribers(), connectedAt);
+      }
+      out.printf(
+          "largest manager: %d MiB before, %d MiB when all had connected, %d MiB now; failovers %d%n",
+          memory, memoryWhenConnected, MemoryUsage.of(cluster).managers(), failovers);
       return failovers == 0 && (!losesHost || loseHost(ground, all));
     }
+  }
+
+  private void awaitDead(LocalCluster cluster, long others, long connectedAt) throws IOException {
+    long alive = others + connections() - count(Behaviour.DEAD);
+    while (ManagerMetricPages.of(cluster).subscribers() > alive) {
+      if (WallClock.millis() - connectedAt > PATIENCE.toMillis()) {
+        throw new IOException("the managers did not drop the dead subscribers");
+      }
+      LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
+    }
+    long remaining = ManagerMetricPages.of(cluster).subscribers();
+    if (remaining < alive) {
+      throw new IOException(
+          "the managers dropped %d live subscribers".formatted(alive - remaining));
+    }
+    out.printf(
+        "the dead subscribers were dropped within %d s; the other %d remain%n",
+        Math.ceilDiv(WallClock.millis() - connectedAt, 1000), remaining);
   }
 
   /**
@@ -155,15 +193,33 @@ final class TopologyBench extends OneClusterBench {
   private void connect(LocalCluster cluster, BareSubscribers all, long epoch) throws IOException {
     List<Address> managers = cluster.plan().managerAddresses();
     try (VerdictPoller seen = VerdictPoller.of(cluster)) {
-      int count = subscribers + subscribers / 10;
+      int count = connections();
       for (int i = 1; i <= count; i++) {
-        all.add(managers.get(i % managers.size()), i % 11 != 0);
+        all.add(managers.get(i % managers.size()), behaviour(i));
         if (i % AT_ONCE == 0 || i == count) {
           var _ = all.awaitEpoch(epoch, PATIENCE);
         }
       }
-      out.printf("%d connections; verdicts on the primary meanwhile: %s%n", count, seen);
+      out.printf(
+          "%d connections, of which %d are slow and %d dead; verdicts on the primary meanwhile: %s%n",
+          count, count(Behaviour.SLOW), count(Behaviour.DEAD), seen);
     }
+  }
+
+  private int connections() {
+    return subscribers + subscribers / 10;
+  }
+
+  private long count(Behaviour wanted) {
+    return IntStream.rangeClosed(1, connections()).filter(i -> behaviour(i) == wanted).count();
+  }
+
+  /** Every eleventh connection is slow or dead, in turns. */
+  private static Behaviour behaviour(int number) {
+    if (number % 11 != 0) {
+      return Behaviour.READS;
+    }
+    return number % 2 == 0 ? Behaviour.DEAD : Behaviour.SLOW;
   }
 
   private static List<Path> logs(LocalCluster cluster) {

@@ -10,9 +10,12 @@ import dev.primacy.api.v1.PeerProbed;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.metrics.ManagerMetric;
+import dev.primacy.metrics.Metrics;
 import dev.primacy.wire.ReportReader;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +33,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
 
   private final AgentStreams streams;
   private final ServerCallStreamObserver<ManagerMessage> answers;
+  private final Metrics metrics;
   // Guarded by answers.
   private boolean ended;
   private volatile AgentStreams.@Nullable Key key;
@@ -40,12 +44,15 @@ final class AgentStream implements StreamObserver<AgentMessage> {
   private long answeredAt = System.nanoTime() - ANSWER_NANOS;
   private boolean answeredAsFollower;
   private long received;
+  private long reportedAt;
   private volatile String address = "";
   private volatile Optional<CertificateStatus> certificate = Optional.empty();
   private volatile Optional<AgentReport> latest = Optional.empty();
 
-  AgentStream(AgentStreams streams, ServerCallStreamObserver<ManagerMessage> answers) {
+  AgentStream(
+      AgentStreams streams, ServerCallStreamObserver<ManagerMessage> answers, Metrics metrics) {
     this.streams = streams;
+    this.metrics = metrics;
     this.answers = answers;
     // With this handler, gRPC ignores messages on a cancelled stream instead of throwing.
     answers.setOnCancelHandler(this::gone);
@@ -111,10 +118,18 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     Optional<AgentReport> report = ReportReader.read(message);
     if (report.isPresent()) {
       born = report.get().memory().born();
+      measureInterval();
       latest = report;
       streams.reported(this, from, report.get());
       sayHeard(from, report.get());
     }
+  }
+
+  private void measureInterval() {
+    if (latest.isPresent() && latest.get().server() instanceof ObservedServer.Primary) {
+      metrics.time(ManagerMetric.PRIMARY_REPORT_INTERVAL, Duration.ofNanos(heardAt - reportedAt));
+    }
+    reportedAt = heardAt;
   }
 
   private void sayHeard(AgentStreams.Key from, AgentReport last) {

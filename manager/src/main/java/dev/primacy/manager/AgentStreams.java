@@ -26,6 +26,8 @@ import dev.primacy.core.decision.AgentAcceptance;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.Order;
 import dev.primacy.core.node.RecordCopy;
+import dev.primacy.metrics.ManagerMetric;
+import dev.primacy.metrics.Metrics;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.NodeStatusMapper;
@@ -75,6 +77,7 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   private final ManagerId self;
   private final Function<ClusterId, Optional<ClusterState>> states;
   private final Inbox inbox;
+  private final Metrics metrics;
   private final Supplier<LogStatus> group;
   private final PendingActivityQueries inspections = new PendingActivityQueries(this::send);
   private final QuestionsToAgents<RecordCopy> records =
@@ -95,7 +98,10 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
       ManagerId self,
       Function<ClusterId, Optional<ClusterState>> states,
       Inbox inbox,
-      Supplier<LogStatus> group) {
+      Supplier<LogStatus> group,
+      Metrics metrics) {
+    this.metrics = metrics;
+    metrics.expect(ManagerMetric.PRIMARY_REPORT_INTERVAL);
     this.self = self;
     this.group = group;
     this.states = states;
@@ -104,7 +110,7 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
   @Override
   public StreamObserver<AgentMessage> connect(StreamObserver<ManagerMessage> answers) {
-    return new AgentStream(this, (ServerCallStreamObserver<ManagerMessage>) answers);
+    return new AgentStream(this, (ServerCallStreamObserver<ManagerMessage>) answers, metrics);
   }
 
   /**

@@ -63,7 +63,7 @@ public final class Manager implements AutoCloseable {
         new TopologyPublisher(settings.id(), log::status, ApiPort::threadOfCall, System::nanoTime);
     AgentStreams agents =
         new AgentStreams(
-            settings.id(), cluster -> log.state().find(cluster), this::post, log::status);
+            settings.id(), cluster -> log.state().find(cluster), this::post, log::status, metrics);
     Prober prober = new Prober(settings.id());
     OperationCounts operations = new OperationCounts(metrics, audit.millis());
     marks = new HighWaterMarkFile(settings.dataDir(), member.group().toString());
@@ -104,6 +104,7 @@ public final class Manager implements AutoCloseable {
                 topology));
     metrics.gauges(
         new ManagerGauges(log::status, loop::snapshots, Manager::now)
+            .andThen(page -> page.set(ManagerMetric.SUBSCRIBERS, topology.subscribers()))
             .andThen(page -> tellCertificate(page, settings)));
     http = ManagerPages.serve(settings.self().http(), settings.tls(), log::status, metrics);
     http.createContext("/", new StatusPage(questions, problems));

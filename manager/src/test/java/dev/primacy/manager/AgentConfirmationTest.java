@@ -11,6 +11,7 @@ import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.metrics.Metrics;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -31,7 +32,8 @@ final class AgentConfirmationTest {
           new ManagerId("m1"),
           id -> id.equals(cluster.state().id()) ? Optional.of(cluster.state()) : Optional.empty(),
           (_, _) -> {},
-          () -> group);
+          () -> group,
+          Metrics.ofManager("m1"));
 
   @Test
   void namesAllManagersOfTheGroup() {

@@ -15,10 +15,13 @@ import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.Goal;
+import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.Order;
 import dev.primacy.core.node.OrderStamp;
 import dev.primacy.core.node.ServerActivity;
+import dev.primacy.metrics.Metrics;
+import dev.primacy.metrics.Page;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.PrivateCa;
@@ -55,6 +58,7 @@ final class AgentStreamsTest {
 
   private final ClusterState state = aCluster().withPrimary("a").withStandby("b").state();
   private final BlockingQueue<ControllerInput> inbox = new ArrayBlockingQueue<>(1000);
+  private final Metrics metrics = Metrics.ofManager("m1");
   private final AgentStreams streams =
       new AgentStreams(
           new ManagerId("m1"),
@@ -69,7 +73,8 @@ final class AgentStreamsTest {
                   7,
                   List.of(MEMBER),
                   6,
-                  true));
+                  true),
+          metrics);
   private LoopbackServer server;
 
   @BeforeEach
@@ -88,6 +93,23 @@ final class AgentStreamsTest {
     agent.report(BORN, FactsBuilder.facts().build());
     assertThat(next()).isEqualTo(new ControllerInput.Connection(new NodeId("b"), true, false));
     assertThat(next()).isInstanceOf(ControllerInput.Reported.class);
+  }
+
+  @Test
+  void onlyTheIntervalsAfterReportsOfAPrimaryAreMeasured() throws InterruptedException {
+    LocalFacts primary = aCluster().withPrimary("a").sights().report("a").facts();
+    LocalFacts absent = FactsBuilder.facts(new ObservedServer.Absent()).build();
+    CallingAgent agent = agent("a", 1);
+    List<LocalFacts> reports = List.of(primary, primary, absent, absent, absent);
+    reports.forEach(facts -> agent.report(BORN, facts));
+    assertThat(next()).isInstanceOf(ControllerInput.Connection.class);
+    for (int i = 0; i < reports.size(); i++) {
+      assertThat(next()).isInstanceOf(ControllerInput.Reported.class);
+    }
+    Page page = Page.read(metrics.page());
+    assertThat(page.only("primacy_primary_report_interval_seconds_count")).isEqualTo(2);
+    assertThat(page.only("primacy_primary_report_interval_seconds_sum"))
+        .isStrictlyBetween(0.0, 20.0);
   }
 
   @Test

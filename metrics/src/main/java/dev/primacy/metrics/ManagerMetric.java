@@ -70,6 +70,18 @@ public enum ManagerMetric implements Metric {
           + " before the first one.",
       "cluster",
       "node"),
+  PRIMARY_REPORT_INTERVAL(
+      "primacy_primary_report_interval_seconds",
+      PHASE,
+      EVERY_MANAGER,
+      "The time between two reports of a running primary's agent, as they reach this manager on"
+          + " one connection. Up to 0.3 s is usual. After 0.6 s, the manager suspects the"
+          + " primary."),
+  SUBSCRIBERS(
+      "primacy_subscribers",
+      GAUGE,
+      EVERY_MANAGER,
+      "How many subscribers follow the topology at this manager. It refuses more than 6,000."),
   PROBE(
       "primacy_probe_seconds",
       LATENCY,
