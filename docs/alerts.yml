@@ -103,3 +103,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the certificate of {{ $labels.manager }}{{ $labels.node }} expires in {{ $value | humanizeDuration }}"
+
+      - alert: PrimacyPoolerInTrouble
+        expr: max by (cluster) (primacy_poolers_in_trouble) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "a pooler of {{ $labels.cluster }} may not follow the primary: run primacy check to see why"
+
+      - alert: PrimacyPoolerGone
+        expr: max by (cluster) (primacy_poolers) < max by (cluster) (primacy_poolers offset 1h)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }} has fewer adapters of poolers than an hour ago"

@@ -171,6 +171,39 @@ class PgBouncerIT {
     }
   }
 
+  /** A PgBouncer that was in use before Primacy has such a line, with the right address. */
+  @Test
+  void aLineThatOverridesTheFileIsReportedBeforeThePrimaryChanges()
+      throws IOException, SQLException {
+    Path main = directory.resolve("pgbouncer.ini");
+    String good = Files.readString(main);
+    String line = Files.readAllLines(directory.resolve("orders.ini")).getFirst();
+    Files.writeString(main, good.replace("[pgbouncer]", line + "\n[pgbouncer]"));
+    awaitGauge("primacy_poolers_in_trouble", 1);
+    assertThat(Run.of(cluster, "check").out())
+        .anyMatch(said -> said.startsWith("problem") && said.contains("takes shop from " + main));
+    try (Connection client = connect("shop")) {
+      assertThat(switchOver().getOutcome()).isEqualTo(Outcome.OUTCOME_ABORTED);
+      write(client);
+    }
+
+    Files.writeString(main, good);
+    awaitGauge("primacy_poolers_in_trouble", 0);
+    assertThat(Run.of(cluster, "status").out()).anyMatch(said -> said.contains("an adapter runs"));
+    awaitGauge("primacy_poolers", 1);
+    adapter.kill();
+    awaitGauge("primacy_poolers", 0);
+    adapter = startAdapter();
+    await().atMost(RealCluster.SOON).until(() -> said().contains("PgBouncer leads to"));
+  }
+
+  private void awaitGauge(String series, int value) {
+    await()
+        .atMost(RealCluster.SOON)
+        .until(() ->
+            Scraped.of(cluster).managers().stream().allMatch(page -> page.only(series) == value));
+  }
+
   @Test
   void noClientStaysPausedIfTheAdapterAndAllManagersEnd() throws SQLException {
     try (Connection slow = connect("shop")) {
@@ -200,7 +233,8 @@ class PgBouncerIT {
   }
 
   private OtherProgram startBouncer() throws IOException {
-    OtherProgram program = kept(OtherProgram.start(cluster, "pgbouncer", "pgbouncer.ini"));
+    OtherProgram program =
+        kept(OtherProgram.start(cluster, "pgbouncer", directory + "/pgbouncer.ini"));
     program.awaitOutput("process up");
     return program;
   }

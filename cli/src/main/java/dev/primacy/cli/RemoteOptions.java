@@ -42,7 +42,7 @@ final class RemoteOptions {
       names = "--certificates",
       paramLabel = "DIR",
       description =
-          "The directory with your certificate (operator-NAME.pem) and roots.pem. Default:"
+          "The directory with your certificate (operator-NAME.pem, or client-NAME.pem for a pooler) and roots.pem. Default:"
               + " PRIMACY_CERTIFICATES.")
   private @Nullable Path certificates;
 

@@ -78,7 +78,7 @@ public final class Manager implements AutoCloseable {
             onTurn);
     poolers = new PoolerStreams(loop::snapshots, log::status, this::post);
     OperatorQuestions questions =
-        new OperatorQuestions(settings, log, loop::snapshots, peers, agents);
+        new OperatorQuestions(settings, log, loop::snapshots, peers, agents, poolers);
     OperatorRequestHandler operators =
         new OperatorRequestHandler(settings, log, questions, peers, agents, poolers, audit);
     orders = new OrderRecorder(operators::recordOrder);
@@ -105,6 +105,7 @@ public final class Manager implements AutoCloseable {
     metrics.gauges(
         new ManagerGauges(log::status, loop::snapshots, Manager::now)
             .andThen(page -> page.set(ManagerMetric.SUBSCRIBERS, topology.subscribers()))
+            .andThen(poolers::tellGauges)
             .andThen(page -> tellCertificate(page, settings)));
     http = ManagerPages.serve(settings.self().http(), settings.tls(), log::status, metrics);
     http.createContext("/", new StatusPage(questions, problems));

@@ -33,7 +33,8 @@ record OperatorQuestions(
     ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> log,
     Supplier<SortedMap<ClusterId, Snapshot>> snapshots,
     PeerManagers peers,
-    AgentStreams agents) {
+    AgentStreams agents,
+    PoolerStreams poolers) {
 
   /** Returns the state of the managers and of one cluster, or of all if the name is empty. */
   StatusResponse status(String cluster) {
@@ -43,8 +44,11 @@ record OperatorQuestions(
             .setInsecureNetwork(settings.isExposed());
     for (Snapshot snapshot :
         cluster.isEmpty() ? snapshots.get().values() : List.of(snapshot(cluster))) {
-      response.addClusters(ClusterStatusMapper.of(snapshot.view(), snapshot.waiting()));
-      response.addAllCertificates(agents.certificates(snapshot.view().state().id()));
+      ClusterId id = snapshot.view().state().id();
+      response.addClusters(
+          ClusterStatusMapper.of(snapshot.view(), snapshot.waiting()).toBuilder()
+              .addAllPoolers(poolers.status(id)));
+      response.addAllCertificates(agents.certificates(id));
     }
     lost().forEach((id, nodes) -> response.addLost(ClusterStatusMapper.lost(id, nodes)));
     return response.build();

@@ -3,6 +3,7 @@ package dev.primacy.manager;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.PoolerServiceGrpc;
+import dev.primacy.api.v1.PoolerStatus;
 import dev.primacy.api.v1.PreflightWarning;
 import dev.primacy.api.v1.PreflightWarningKind;
 import dev.primacy.consensus.LogStatus;
@@ -14,11 +15,14 @@ import dev.primacy.core.control.TopologyBuilder;
 import dev.primacy.core.decision.NoActionReason;
 import dev.primacy.core.decision.PoolerPause;
 import dev.primacy.manager.ControlLoop.Snapshot;
+import dev.primacy.metrics.GaugeReadings;
+import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.wire.TopologyMapper;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,6 +39,7 @@ final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase {
   // No switchover waits for an adapter that has been silent for longer.
   private static final Duration SILENCE = Duration.ofSeconds(5);
   private static final int LONGEST_REPORT = 4096;
+  private static final int LONGEST_TEXT = 500;
 
   private final Supplier<SortedMap<ClusterId, Snapshot>> snapshots;
   private final Supplier<LogStatus> group;
@@ -84,6 +89,33 @@ final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase {
     return warnings;
   }
 
+  /** Returns the poolers whose adapters are connected, ordered by name. */
+  List<PoolerStatus> status(ClusterId cluster) {
+    return adapters.getOrDefault(cluster, Set.of()).stream()
+        .filter(adapter -> adapter.isLive() && !adapter.ended)
+        .map(adapter -> adapter.report)
+        .sorted(Comparator.comparing(PoolerReport::getName))
+        .map(report ->
+            PoolerStatus.newBuilder()
+                .setName(report.getName())
+                .setProblem(report.getProblem())
+                .build())
+        .toList();
+  }
+
+  void tellGauges(GaugeReadings page) {
+    for (ClusterId cluster : snapshots.get().keySet()) {
+      List<PoolerStatus> poolers = status(cluster);
+      long inTrouble = poolers.stream().filter(pooler -> !pooler.getProblem().isEmpty()).count();
+      page.set(ManagerMetric.POOLERS, poolers.size(), cluster.name());
+      page.set(ManagerMetric.POOLERS_IN_TROUBLE, inTrouble, cluster.name());
+    }
+  }
+
+  private static String shortened(String text) {
+    return text.substring(0, Math.min(text.length(), LONGEST_TEXT));
+  }
+
   private List<Adapter> live(ClusterId cluster) {
     Set<Adapter> all = adapters.get(cluster);
     if (all == null) {
@@ -109,7 +141,7 @@ final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase {
 
     // Guarded by this.
     private PoolerInstruction sent = PoolerInstruction.getDefaultInstance();
-    private boolean ended;
+    private volatile boolean ended;
 
     Adapter(ServerCallStreamObserver<PoolerInstruction> answers) {
       this.answers = answers;
@@ -138,6 +170,8 @@ final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase {
               : PoolerReport.newBuilder()
                   .setPausedFor(next.getPausedFor())
                   .setFailedFor(next.getFailedFor())
+                  .setName(shortened(next.getName()))
+                  .setProblem(shortened(next.getProblem()))
                   .build();
       heardAt = System.nanoTime();
       ClusterId cluster = new ClusterId(name);

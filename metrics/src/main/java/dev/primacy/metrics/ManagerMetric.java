@@ -82,6 +82,18 @@ public enum ManagerMetric implements Metric {
       GAUGE,
       EVERY_MANAGER,
       "How many subscribers follow the topology at this manager. It refuses more than 6,000."),
+  POOLERS(
+      "primacy_poolers",
+      GAUGE,
+      EVERY_MANAGER,
+      "How many adapters of PgBouncer or HAProxy report to this manager.",
+      "cluster"),
+  POOLERS_IN_TROUBLE(
+      "primacy_poolers_in_trouble",
+      GAUGE,
+      EVERY_MANAGER,
+      "How many adapters report that their pooler may not follow the primary.",
+      "cluster"),
   PROBE(
       "primacy_probe_seconds",
       LATENCY,

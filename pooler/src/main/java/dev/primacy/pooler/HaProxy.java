@@ -63,6 +63,10 @@ public final class HaProxy implements Pooler {
             .map(line -> line.split(" ", -1))
             .filter(columns -> columns.length > PORT)
             .toList();
+    if (servers.isEmpty()) {
+      throw new IOException(
+          "HAProxy shows no backend %s with servers; check --backend".formatted(backend));
+    }
     String next =
         servers.stream()
             .filter(server -> server[NAME].equals(primary.getNode()) || isAt(server, address))

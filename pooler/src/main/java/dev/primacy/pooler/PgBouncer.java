@@ -68,6 +68,9 @@ public final class PgBouncer implements Pooler {
   private Optional<Address> unreached = Optional.empty();
   // It stays open, because PgBouncer logs each login.
   private @Nullable PgBouncerConsole kept;
+  // The path of pgbouncer.ini, as that console has shown it.
+  private @Nullable String mainFile;
+  private Optional<Address> logged = Optional.empty();
 
   /**
    * @param databases the file with the databases of the cluster, which pgbouncer.ini includes
@@ -104,11 +107,36 @@ public final class PgBouncer implements Pooler {
       }
     }
     names = file.names();
+    checkInclude();
     return PoolerReport.newBuilder()
         .setPausedFor(isDrained ? switchover : 0)
         .setFailedFor(isDrained ? 0 : switchover)
         .addAllWarnings(warnings())
         .build();
+  }
+
+  private void checkInclude() throws IOException {
+    boolean isFirstCheck = mainFile == null;
+    String main = mainFile == null ? askForMainFile() : mainFile;
+    mainFile = main;
+    Optional<PgBouncerConfiguration> configuration = PgBouncerConfiguration.read(main);
+    if (configuration.isPresent()) {
+      configuration.get().requireFrom(file.file(), names);
+    } else if (isFirstCheck) {
+      LOG.warn(
+          "cannot check whether {} includes {}, because a path is relative or a file is"
+              + " unreadable; check it yourself",
+          main,
+          file.file());
+    }
+  }
+
+  private String askForMainFile() throws IOException {
+    return run("SHOW CONFIG").stream()
+        .filter(setting -> "conffile".equals(setting.get("key")))
+        .map(setting -> setting.getOrDefault("value", ""))
+        .findFirst()
+        .orElse("pgbouncer.ini");
   }
 
   private boolean shouldHold(Topology topology) {
@@ -164,7 +192,9 @@ public final class PgBouncer implements Pooler {
       if (which.test(database) && !isIdle) {
         hold();
         run(database.command("KILL"));
-        LOG.info("the connections of {} were ended, because the primary changes", database.name());
+        LOG.info(
+            "the connections of {} were ended, because they may not lead to the primary",
+            database.name());
       }
     }
   }
@@ -186,6 +216,10 @@ public final class PgBouncer implements Pooler {
             "PgBouncer does not load the file; see its log, and write below [databases]: %include "
                 + file.file());
       }
+      logged = Optional.empty();
+    }
+    if (!logged.equals(Optional.of(primary))) {
+      logged = Optional.of(primary);
       LOG.info("PgBouncer leads to {}", primary);
     }
     unreached = Optional.empty();
@@ -271,6 +305,7 @@ public final class PgBouncer implements Pooler {
       return console.run(command);
     } catch (IOException e) {
       kept = null;
+      mainFile = null;
       console.close();
       throw e;
     }

@@ -36,7 +36,7 @@ record PgBouncerDatabasesFile(Path file) {
       } else if (!COMMENT.matcher(lines.get(i)).matches()) {
         // The line may contain a password, so the message does not repeat it.
         throw new IOException(
-            "%s:%d: write one database by its name, such as: shop = dbname=shop"
+            "%s:%d: write one database by its name, such as: shop = dbname=shop; all else belongs in pgbouncer.ini"
                 .formatted(file, i + 1));
       }
     }

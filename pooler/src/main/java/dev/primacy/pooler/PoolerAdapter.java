@@ -87,21 +87,23 @@ public final class PoolerAdapter implements AutoCloseable {
         LOG.info("the pooler follows the primary again");
       }
     } catch (IOException e) {
-      String problem =
-          "the pooler may not follow the primary: "
-              + Objects.requireNonNullElse(e.getMessage(), "it does not answer");
+      String problem = "the pooler may not follow the primary: " + reason(e);
       if (!problem.equals(lastProblem)) {
         lastProblem = problem;
         LOG.error(problem);
       }
-      send(
+      PoolerReport.Builder report =
           pooler.hasClientsToPause()
               ? PoolerReport.newBuilder()
                   .setFailedFor(newest.get().getPauseFor())
                   .addWarnings(problem)
-                  .build()
-              : withoutPause(problem));
+              : withoutPause(problem).toBuilder();
+      send(report.setProblem(reason(e)).build());
     }
+  }
+
+  private static String reason(IOException failure) {
+    return Objects.requireNonNullElse(failure.getMessage(), "it does not answer");
   }
 
   /** The report of a pooler for which no switchover has to wait. */
@@ -139,8 +141,12 @@ public final class PoolerAdapter implements AutoCloseable {
 
   /** Ends the adapter, and leaves no client waiting. */
   @Override
-  public synchronized void close() throws IOException {
+  public synchronized void close() {
     running = false;
-    pooler.release();
+    try {
+      pooler.release();
+    } catch (IOException e) {
+      LOG.warn("cannot resume the pooler: {}; if clients wait, start the adapter again", reason(e));
+    }
   }
 }

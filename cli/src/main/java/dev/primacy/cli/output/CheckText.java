@@ -74,6 +74,8 @@ public final class CheckText {
     }
     SuspendedFailoversText.of(cluster.getName(), cluster.getPrimary(), cluster.getFailoverBudget())
         .forEach(line -> problems.add(name + line));
+    PoolersText.summary(cluster).ifPresent(line -> passed.add(name + line));
+    PoolersText.problems(cluster).forEach(line -> problems.add(name + line));
     for (NodeStatus node : cluster.getNodesList()) {
       TakeoverText.obstacle(cluster, node).ifPresent(line -> problems.add(name + line));
       ServerFindingText.problems(cluster, node).forEach(line -> problems.add(name + line));

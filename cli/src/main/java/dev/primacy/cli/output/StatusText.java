@@ -100,6 +100,8 @@ public final class StatusText {
       lines.addAll(columns.lines());
       addTroubles(cluster);
     }
+    PoolersText.summary(cluster).ifPresent(line -> lines.add("  " + line));
+    PoolersText.problems(cluster).forEach(line -> lines.add("  " + style.paint(Tone.BAD, line)));
     lines.add("");
   }
 
@@ -130,8 +132,10 @@ public final class StatusText {
     if (isSteady(cluster) && TakeoverText.isImpossible(cluster)) {
       return style.paint(Tone.BAD, TakeoverText.IMPOSSIBLE);
     }
-    return isSteady(cluster)
-            && cluster.getNodesList().stream().anyMatch(StatusText::runsWithTrouble)
+    boolean hasProblem =
+        cluster.getNodesList().stream().anyMatch(StatusText::runsWithTrouble)
+            || !PoolersText.problems(cluster).isEmpty();
+    return isSteady(cluster) && hasProblem
         ? style.paint(Tone.BAD, NEEDS_ATTENTION)
         : style.paint(EnumText.tone(cluster.getPhase()), EnumText.of(cluster.getPhase()));
   }
