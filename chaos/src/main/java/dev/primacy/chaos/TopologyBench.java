@@ -33,6 +33,7 @@ import picocli.CommandLine.Option;
 final class TopologyBench extends OneClusterBench {
   private static final int AT_ONCE = 200;
   private static final int MANAGERS = 3;
+  private static final int GOAL_MILLIS = 250;
 
   @Option(
       names = "--subscribers",
@@ -110,6 +111,11 @@ final class TopologyBench extends OneClusterBench {
       }
       print(subscribers + " subscribers, from the commit", sinceCommit);
       print(subscribers + " subscribers, from the proposal", sinceProposal);
+      out.printf(
+          "informed within %d ms of the commit: %d of %d; the goal is 95%%%n",
+          GOAL_MILLIS,
+          sinceCommit.stream().filter(millis -> millis <= GOAL_MILLIS).count(),
+          sinceCommit.size());
       long failovers = awaitWell(cluster) - epoch - trials;
       out.printf(
           "the primary's agent while they connected: %s%nthe primary's agent afterwards: %s%n",
