@@ -32,7 +32,9 @@ import java.util.stream.Stream;
 /** Starts the PostgreSQL server in a separate session, so that it outlives the agent. */
 final class Starting {
 
-  private static final Duration INTERVAL = Duration.ofMillis(2);
+  // An old primary starts while applications return. More frequent polls would take their
+  // processor.
+  private static final Duration INTERVAL = Duration.ofMillis(10);
   private static final Duration APPEARANCE = Duration.ofSeconds(1);
 
   private final LocalInstance instance;
