@@ -179,9 +179,13 @@ class PgBouncerIT {
     String good = Files.readString(main);
     String line = Files.readAllLines(directory.resolve("orders.ini")).getFirst();
     Files.writeString(main, good.replace("[pgbouncer]", line + "\n[pgbouncer]"));
+    await()
+        .atMost(RealCluster.SOON)
+        .untilAsserted(() ->
+            assertThat(Run.of(cluster, "check").out())
+                .anyMatch(said ->
+                    said.startsWith("problem") && said.contains("takes shop from " + main)));
     awaitGauge("primacy_poolers_in_trouble", 1);
-    assertThat(Run.of(cluster, "check").out())
-        .anyMatch(said -> said.startsWith("problem") && said.contains("takes shop from " + main));
     try (Connection client = connect("shop")) {
       assertThat(switchOver().getOutcome()).isEqualTo(Outcome.OUTCOME_ABORTED);
       write(client);
@@ -195,6 +199,7 @@ class PgBouncerIT {
     awaitGauge("primacy_poolers", 0);
     adapter = startAdapter();
     await().atMost(RealCluster.SOON).until(() -> said().contains("PgBouncer leads to"));
+    awaitGauge("primacy_poolers_in_trouble", 0);
   }
 
   private void awaitGauge(String series, int value) {

@@ -97,8 +97,8 @@ final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase {
         .sorted(Comparator.comparing(PoolerReport::getName))
         .map(report ->
             PoolerStatus.newBuilder()
-                .setName(report.getName())
-                .setProblem(report.getProblem())
+                .setName(oneShortLine(report.getName()))
+                .setProblem(oneShortLine(report.getProblem()))
                 .build())
         .toList();
   }
@@ -112,8 +112,8 @@ final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase {
     }
   }
 
-  private static String shortened(String text) {
-    return text.substring(0, Math.min(text.length(), LONGEST_TEXT));
+  private static String oneShortLine(String text) {
+    return text.substring(0, Math.min(text.length(), LONGEST_TEXT)).replace('\n', ' ');
   }
 
   private List<Adapter> live(ClusterId cluster) {
@@ -170,8 +170,8 @@ final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase {
               : PoolerReport.newBuilder()
                   .setPausedFor(next.getPausedFor())
                   .setFailedFor(next.getFailedFor())
-                  .setName(shortened(next.getName()))
-                  .setProblem(shortened(next.getProblem()))
+                  .setName(oneShortLine(next.getName()))
+                  .setProblem(oneShortLine(next.getProblem()))
                   .build();
       heardAt = System.nanoTime();
       ClusterId cluster = new ClusterId(name);

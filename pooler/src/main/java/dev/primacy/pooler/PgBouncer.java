@@ -212,6 +212,7 @@ public final class PgBouncer implements Pooler {
       names = file.names();
       run("RELOAD");
       if (!leadsTo(primary)) {
+        checkInclude(); // it may know the exact reason
         throw new IOException(
             "PgBouncer does not load the file; see its log, and write below [databases]: %include "
                 + file.file());

@@ -25,6 +25,7 @@ final class PgBouncerConfiguration {
   private final String main;
   // As in PgBouncer, the last line of a database counts.
   private final Map<String, Line> databases = new HashMap<>();
+  private Optional<Line> missingInclude = Optional.empty();
   private boolean isInDatabases;
 
   private PgBouncerConfiguration(String main) {
@@ -51,7 +52,12 @@ final class PgBouncerConfiguration {
     for (int i = 0; i < lines.size(); i++) {
       String line = lines.get(i).strip();
       if (line.startsWith(INCLUDE)) {
-        add(Path.of(line.substring(INCLUDE.length()).strip()), depth + 1);
+        Path included = Path.of(line.substring(INCLUDE.length()).strip());
+        if (included.isAbsolute() && Files.notExists(included)) {
+          missingInclude = Optional.of(new Line(file, i + 1));
+        } else {
+          add(included, depth + 1);
+        }
       } else if (line.startsWith("[")) {
         isInDatabases = line.startsWith("[databases]");
       } else if (isInDatabases && line.contains("=")) {
@@ -68,12 +74,17 @@ final class PgBouncerConfiguration {
    */
   void requireFrom(Path file, List<String> names) throws IOException {
     String include = "%s %s".formatted(INCLUDE, file.toAbsolutePath());
+    if (missingInclude.isPresent()) {
+      throw new IOException(
+          "%s:%d includes a file that does not exist; correct it, and make sure that [databases] has: %s"
+              .formatted(missingInclude.get().file(), missingInclude.get().number(), include));
+    }
     for (String name : names) {
       Line line = databases.get(name);
       if (line == null) {
         throw new IOException("%s lacks this line below [databases]: %s".formatted(main, include));
       }
-      if (!Files.isSameFile(line.file(), file)) {
+      if (!line.file().toRealPath().equals(file.toRealPath())) {
         throw new IOException(
             "PgBouncer takes %s from %s:%d; remove that line, and make sure that [databases] has: %s"
                 .formatted(name, line.file(), line.number(), include));

@@ -52,7 +52,7 @@ record PgBouncerDatabasesFile(Path file) {
       try {
         Files.write(draft, after, StandardOpenOption.SYNC, StandardOpenOption.WRITE);
         Files.setPosixFilePermissions(draft, Files.getPosixFilePermissions(file));
-        Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+        Files.move(draft, file.toRealPath(), StandardCopyOption.ATOMIC_MOVE);
       } finally {
         Files.deleteIfExists(draft);
       }
@@ -66,8 +66,8 @@ record PgBouncerDatabasesFile(Path file) {
     return Files.readAllLines(file);
   }
 
-  private Path directory() {
-    return file.toAbsolutePath().resolveSibling(".");
+  private Path directory() throws IOException {
+    return file.toRealPath().resolveSibling(".");
   }
 
   private static String pointed(String line, Address primary) {

@@ -63,7 +63,7 @@ public final class PoolerAdapter implements AutoCloseable {
   /** Follows the cluster until {@link #close}. */
   public void run() throws InterruptedException {
     try {
-      send(PoolerReport.getDefaultInstance());
+      send(PoolerReport.newBuilder().setProblem("its adapter is still starting").build());
       // The first manager that answers may be behind the others.
       var _ = changes.poll(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
       Thread.sleep(INTERVAL);

@@ -33,6 +33,7 @@ final class PgBouncerConfigurationTest {
   @CsvSource({
     "[databases]|* = host=old|;%include DIR/orders.ini,  lacks this line",
     "[databases]|[users]|%include DIR/orders.ini,        lacks this line",
+    "[databases]|%include DIR/ordres.ini,                does not exist",
     "[databases]|shop = password=secret,                 pgbouncer.ini:2",
     "[databases]|%include DIR/orders.ini|\"shop\"=port=1, pgbouncer.ini:3"
   })
@@ -43,7 +44,7 @@ final class PgBouncerConfigurationTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"pom.xml", "DIR/missing.ini", "DIR/pgbouncer.ini", "DIR/\0.ini"})
+  @ValueSource(strings = {"pom.xml", "DIR/pgbouncer.ini", "DIR/\0.ini"})
   void doesNotJudgeWhatItCannotFollow(String included) throws IOException {
     assertThat(read("[databases]|%include " + included)).isEmpty();
   }

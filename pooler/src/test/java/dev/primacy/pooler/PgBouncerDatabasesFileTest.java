@@ -35,6 +35,14 @@ final class PgBouncerDatabasesFileTest {
   }
 
   @Test
+  void changesTheFileBehindALink() throws IOException {
+    Path included = with("shop =\n").file();
+    Path link = Files.createSymbolicLink(directory.resolve("link.ini"), included);
+    new PgBouncerDatabasesFile(link).pointTo(new Address("pg2", 5432));
+    assertThat(included).hasContent("shop = host=pg2 port=5432");
+  }
+
+  @Test
   void refusesAWildcardWithoutShowingItsPassword() throws IOException {
     assertThatThrownBy(with("a =\n* = password=secret\n")::names)
         .hasMessageContaining("orders.ini:2")
