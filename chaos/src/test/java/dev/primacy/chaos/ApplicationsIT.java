@@ -102,6 +102,13 @@ class ApplicationsIT {
   }
 
   @Test
+  void haProxyChecksAllServersAtItsStart() throws IOException {
+    try (OtherProgram _ = haProxy("1h")) {
+      awaitProxyLeadsTo(cluster.primary());
+    }
+  }
+
+  @Test
   void theAdapterSwitchesHaProxyWithoutAHealthCheck() throws IOException {
     try (OtherProgram _ = haProxy("1h");
         Run.Started adapter =
