@@ -109,8 +109,8 @@ class ApplicationsIT {
   }
 
   @Test
-  void theAdapterSwitchesHaProxyWithoutAHealthCheck() throws IOException {
-    try (OtherProgram _ = haProxy("1h");
+  void theAdapterSwitchesHaProxyWithoutAHealthCheckAndReportsItsEnd() throws IOException {
+    try (OtherProgram proxy = haProxy("1h");
         Run.Started adapter =
             Run.start(
                 cluster,
@@ -128,6 +128,14 @@ class ApplicationsIT {
       NodeId old = cluster.primary();
       var _ = cluster.server(old).kill();
       awaitProxyLeadsTo(awaitSuccessor(old));
+
+      proxy.process().destroyForcibly();
+      await()
+          .atMost(RealCluster.SOON)
+          .untilAsserted(() ->
+              assertThat(Run.of(cluster, "check").out())
+                  .anyMatch(
+                      line -> line.matches("problem.*HAProxy on .*primacy.sock\\) may not.*")));
     }
   }
 

@@ -50,7 +50,10 @@ final class PoolerCommand implements Runnable {
         description = "The Unix socket on which the program takes commands.")
     private Path socket = Path.of("");
 
-    ForAny(CommandContext shell) {
+    private final String program;
+
+    ForAny(CommandContext shell, String program) {
+      this.program = program;
       this.remote = new RemoteOptions(shell);
     }
 
@@ -60,8 +63,8 @@ final class PoolerCommand implements Runnable {
     public void run() {
       Optional<TlsFiles> tls = remote.certificate(CertificateRole.CLIENT);
       try {
-        String name =
-            "the pooler on " + Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+        String host = Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+        String name = "%s on %s (%s)".formatted(program, host, socket);
         PoolerAdapter adapter =
             new PoolerAdapter(
                 new PoolerAdapter.Settings(cluster, name, remote.addresses(), tls), open(socket));
@@ -103,7 +106,7 @@ final class PoolerCommand implements Runnable {
     private int hold;
 
     ForPgBouncer(CommandContext shell) {
-      super(shell);
+      super(shell, "PgBouncer");
     }
 
     @Override
@@ -133,7 +136,7 @@ final class PoolerCommand implements Runnable {
     private String backend = "";
 
     ForHaProxy(CommandContext shell) {
-      super(shell);
+      super(shell, "HAProxy");
     }
 
     @Override

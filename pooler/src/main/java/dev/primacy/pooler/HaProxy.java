@@ -45,17 +45,18 @@ public final class HaProxy implements Pooler {
 
   @Override
   public PoolerReport follow(PoolerInstruction newest) throws IOException {
+    // Asks also without a new primary, to notice a HAProxy that has ended.
+    List<String[]> servers = servers();
     TopologyPrimary primary = newest.getTopology().getPrimary();
     if (primary.getCertain() && newest.getTopology().getEpoch() > epoch) {
-      switchTo(primary);
+      switchTo(primary, servers);
       epoch = newest.getTopology().getEpoch();
     }
     return PoolerAdapter.withoutPause(
         "HAProxy cannot hold transactions, so its connections are cut");
   }
 
-  private void switchTo(TopologyPrimary primary) throws IOException {
-    Address address = PoolerAdapter.address(primary);
+  private List<String[]> servers() throws IOException {
     List<String[]> servers =
         ask("show servers state " + backend)
             .lines()
@@ -67,6 +68,11 @@ public final class HaProxy implements Pooler {
       throw new IOException(
           "HAProxy shows no backend %s with servers; check --backend".formatted(backend));
     }
+    return servers;
+  }
+
+  private void switchTo(TopologyPrimary primary, List<String[]> servers) throws IOException {
+    Address address = PoolerAdapter.address(primary);
     String next =
         servers.stream()
             .filter(server -> server[NAME].equals(primary.getNode()) || isAt(server, address))
