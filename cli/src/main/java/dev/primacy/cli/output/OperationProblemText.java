@@ -37,7 +37,7 @@ public final class OperationProblemText {
           "%s still had %d bytes to replay".formatted(target, problem.getBytes());
       case OPERATION_PROBLEM_KIND_RULE_CHANGING -> "the durability rule was being changed";
       case OPERATION_PROBLEM_KIND_POOLER_NOT_PAUSED ->
-          "a pooler could not pause in time; end the long transactions on %s, and try again"
+          "a pooler was not ready; run primacy check, and if it finds no problem with a pooler, end the long transactions on %s"
               .formatted(primary);
       case OPERATION_PROBLEM_KIND_CHECKPOINT_TOO_SLOW ->
           "the checkpoint on %s took too long".formatted(primary);
