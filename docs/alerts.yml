@@ -112,8 +112,11 @@ groups:
           summary: "a pooler of {{ $labels.cluster }} may not follow the primary: run primacy check to see why"
 
       - alert: PrimacyPoolerGone
-        expr: max by (cluster) (primacy_poolers) < max by (cluster) (primacy_poolers offset 1h)
+        # min_over_time: an adapter that connects again can count twice for some seconds.
+        expr: >-
+          max by (cluster) (primacy_poolers)
+          < max by (cluster) (max_over_time(min_over_time(primacy_poolers[2m])[1h:1m]))
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }} has fewer adapters of poolers than an hour ago"
+          summary: "{{ $labels.cluster }} has fewer adapters of poolers than earlier in the last hour"

@@ -35,6 +35,8 @@ class ApplicationsIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;
 
+  private static final Path ALERTS = Path.of("../docs/alerts.yml");
+
   // Debian's packages for gRPC and SQLAlchemy belong to this one.
   private static final String PYTHON = "/usr/bin/python3";
 
@@ -222,7 +224,7 @@ class ApplicationsIT {
 
   @Test
   void prometheusAnswersEachQueryOfTheBoardAndEvaluatesEachAlert() throws IOException {
-    Files.copy(Path.of("../docs/alerts.yml"), directory.resolve("alerts.yml"));
+    copyToCluster(ALERTS);
     Files.writeString(
         directory.resolve("prometheus.yml"),
         """
@@ -268,6 +270,20 @@ class ApplicationsIT {
                   .contains("\"health\":\"ok\"")
                   .doesNotContainPattern("\"health\":\"(err|unknown)"));
     }
+  }
+
+  @Test
+  void theAlertsForPoolersFireOnlyForALostOrBrokenOne() throws IOException {
+    copyToCluster(ALERTS);
+    copyToCluster(Path.of("src/test/resources/alerts-test.yml"));
+    try (OtherProgram promtool =
+        OtherProgram.start(cluster, "promtool", "test", "rules", "alerts-test.yml")) {
+      assertThat(promtool.awaitSuccess()).contains("SUCCESS");
+    }
+  }
+
+  private void copyToCluster(Path file) throws IOException {
+    Files.write(directory.resolve(file.getFileName()), Files.readAllBytes(file));
   }
 
   private static String askPrometheus(String path) throws IOException, InterruptedException {

@@ -1,0 +1,17 @@
+# For `promtool test rules`. Each value lasts a minute.
+rule_files: [alerts.yml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'primacy_poolers{cluster="lost-a-new-one"}', values: '1+0x4 2+0x4 1+0x4'}
+      - {series: 'primacy_poolers{cluster="lost-the-last"}', values: '1+0x9 0+0x4'}
+      - {series: 'primacy_poolers{cluster="counted-twice"}', values: '1+0x4 2 1+0x8'}
+      - {series: 'primacy_poolers_in_trouble{cluster="broken"}', values: '0+0x9 1+0x4'}
+      - {series: 'primacy_poolers_in_trouble{cluster="mended"}', values: '1+0x9 0+0x4'}
+    promql_expr_test:
+      - expr: count by (alertname, cluster) (ALERTS{alertname=~"PrimacyPooler.*", alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="PrimacyPoolerGone", cluster="lost-a-new-one"}', value: 1}
+          - {labels: '{alertname="PrimacyPoolerGone", cluster="lost-the-last"}', value: 1}
+          - {labels: '{alertname="PrimacyPoolerInTrouble", cluster="broken"}', value: 1}
