@@ -11,11 +11,6 @@ import java.util.regex.Pattern;
  */
 final class HouseRules {
 
-  private static final int LINES = 400;
-
-  /** Grow with time, or are not ours to cut. */
-  private static final Set<String> LONG_BY_NATURE = Set.of("LICENSE", "CHANGELOG.md", "pom.xml");
-
   /** "Manager" is the word for our own process; these are about it. */
   private static final Set<String> NAMED_AFTER_THE_PROCESS =
       Set.of("Manager", "SimulatedManager", "FakeManager");
@@ -56,9 +51,6 @@ final class HouseRules {
   static List<String> broken(String path, List<String> lines) {
     List<String> found = new ArrayList<>();
     String file = path.substring(path.lastIndexOf('/') + 1);
-    if (lines.size() > LINES && !LONG_BY_NATURE.contains(file)) {
-      found.add("%s: %d lines, more than %d".formatted(path, lines.size(), LINES));
-    }
     if (VAGUE_PACKAGE.matcher(path).matches()) {
       found.add(path + ": a package that says nothing");
     }

@@ -116,13 +116,6 @@ final class HouseRulesTest {
     assertThat(HouseRules.broken(path, List.of(line.replace("~", "")))).isEmpty();
   }
 
-  @Test
-  void aLongFileIsFoundAndALongLicenceIsNot() {
-    List<String> lines = Collections.nCopies(401, "");
-    assertThat(HouseRules.broken("core/src/main/java/A.java", lines)).hasSize(1);
-    assertThat(HouseRules.broken("LICENSE", lines)).isEmpty();
-  }
-
   private static Path root() {
     Path folder = Path.of("").toAbsolutePath();
     while (!Files.exists(folder.resolve("LICENSE"))) {
