@@ -121,7 +121,7 @@ final class Bootstrapping {
       files.refresh();
       files.refreshPassFile();
       directory.removeStandbySignal();
-      started = new Starting(instance, notes, new ChangedBack()).launch(deadline);
+      started = new Starting(instance, notes).launch(deadline);
     }
     if (started instanceof EffectOutcome.Failed) {
       return started;

@@ -102,8 +102,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     this.marker = new EpochMarkerTable(instance);
     this.cloneSlots = new CloneSlots(config);
     this.rebuilding =
-        new Rebuilding(
-            instance, notes, changedBack, cloneSlots, done -> copying = Optional.of(done));
+        new Rebuilding(instance, notes, cloneSlots, done -> copying = Optional.of(done));
     this.checkpoints = new Checkpoints(config);
     this.settings = new OwnedSettingsWatch(instance, notes, changedBack);
     this.hostSettings = new HostSettingsWatch(instance, changedBack);
@@ -293,7 +292,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     return switch (effect) {
       case CreateDatabaseCluster order ->
           new Bootstrapping(instance, notes).run(order.token(), deadline);
-      case StartDetached _ -> new Starting(instance, notes, changedBack).detached(deadline);
+      case StartDetached _ -> new Starting(instance, notes).detached(deadline);
       case Stop _ -> new Stopping(instance).run(deadline);
       case StopCleanly _ -> new Stopping(instance).beginCleanly();
       case Checkpoint order -> checkpoints.begin(order.number(), notes.life());

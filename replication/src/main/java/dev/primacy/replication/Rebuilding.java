@@ -31,19 +31,16 @@ final class Rebuilding {
 
   private final LocalInstance instance;
   private final IncarnationObservations notes;
-  private final ChangedBack changedBack;
   private final CloneSlots slots;
   private final Consumer<Copying> progress;
 
   Rebuilding(
       LocalInstance instance,
       IncarnationObservations notes,
-      ChangedBack changedBack,
       CloneSlots slots,
       Consumer<Copying> progress) {
     this.instance = instance;
     this.notes = notes;
-    this.changedBack = changedBack;
     this.slots = slots;
     this.progress = progress;
   }
@@ -108,7 +105,7 @@ final class Rebuilding {
    * the WAL end from the control file, which after a crash shows only the last checkpoint.
    */
   private EffectOutcome endCleanly(Deadline deadline) throws IOException, SQLException {
-    return new Starting(instance, notes, changedBack)
+    return new Starting(instance, notes)
         .detached(deadline)
         .then(() -> awaitReplayed(deadline))
         .then(() -> stopFast(deadline));

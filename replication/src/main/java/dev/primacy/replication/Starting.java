@@ -2,10 +2,8 @@ package dev.primacy.replication;
 
 import dev.primacy.fencing.Detaching;
 import dev.primacy.monitor.IncarnationObservations;
-import dev.primacy.postgres.AutoConf;
 import dev.primacy.postgres.DataDirectory;
 import dev.primacy.postgres.Deadline;
-import dev.primacy.postgres.DurableFiles;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.HostOwnedFiles;
 import dev.primacy.postgres.LocalInstance;
@@ -23,11 +21,9 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /** Starts the PostgreSQL server in a separate session, so that it outlives the agent. */
 final class Starting {
@@ -39,15 +35,10 @@ final class Starting {
 
   private final LocalInstance instance;
   private final IncarnationObservations notes;
-  private final ChangedBack changedBack;
 
-  /**
-   * @param changedBack receives the settings without which the server had to be started
-   */
-  Starting(LocalInstance instance, IncarnationObservations notes, ChangedBack changedBack) {
+  Starting(LocalInstance instance, IncarnationObservations notes) {
     this.instance = instance;
     this.notes = notes;
-    this.changedBack = changedBack;
   }
 
   /**
@@ -78,52 +69,7 @@ final class Starting {
     // its ancestry.
     directory.history().forgetPreparations();
     new WalEndAtFollow(directory).restore();
-    EffectOutcome started = launchWithLimits(deadline);
-    return started instanceof EffectOutcome.Failed failed && instance.postmaster().isEmpty()
-        ? launchWithoutHarm(failed, deadline)
-        : started;
-  }
-
-  /**
-   * Starts the server without those {@code ALTER SYSTEM} settings that it names as the reason for
-   * its failure. Nobody can reset them while the server is down. If it does not start then either,
-   * they stay.
-   */
-  private EffectOutcome launchWithoutHarm(EffectOutcome.Failed failure, Deadline deadline)
-      throws SQLException, IOException {
-    DataDirectory directory = instance.directory();
-    AutoConf before = directory.autoConf();
-    SortedMap<String, String> harmful = before.settings();
-    harmful
-        .keySet()
-        .removeAll(OwnedSettings.detached(instance.config(), directory.majorVersion()).keySet());
-    harmful.entrySet().removeIf(setting -> !isNamed(setting, failure.reason()));
-    if (harmful.isEmpty()) {
-      return failure;
-    }
-    DurableFiles.write(directory.autoConfFile(), before.without(harmful.keySet()).text());
-    try {
-      EffectOutcome started = launchWithLimits(deadline);
-      if (instance.postmaster().isPresent()) {
-        SortedMap<String, String> wanted = new HostOwnedFiles(instance.config()).settings();
-        harmful.forEach(
-            (name, value) -> changedBack.add(name, wanted.getOrDefault(name, ""), value));
-        return started;
-      }
-      return failure;
-    } finally {
-      if (instance.postmaster().isEmpty()) {
-        DurableFiles.write(directory.autoConfFile(), before.text());
-      }
-    }
-  }
-
-  /** Whether PostgreSQL names the setting, or a file that is its value. */
-  private static boolean isNamed(Map.Entry<String, String> setting, String reason) {
-    return reason.contains(setting.getKey())
-        || Stream.of(setting.getValue().split(","))
-            .map(String::strip)
-            .anyMatch(part -> !part.isEmpty() && reason.contains('"' + part + '"'));
+    return launchWithLimits(deadline);
   }
 
   /**

@@ -140,22 +140,11 @@ class HostSettingsIT {
   }
 
   @Test
-  void alterSystemCannotKeepAServerFromStarting() throws Exception {
-    execute(primary, "alter system set shared_preload_libraries = 'nosuch'");
-    execute(primary, "alter system set work_mem = '1MB'");
-    primary.does(new Stop());
-    primary.does(new StartDetached());
-    assertThat(primary.config.directory().autoConf().value("shared_preload_libraries")).isEmpty();
-    assertThat(await(primary, Kind.CHANGED_BACK).other()).isEqualTo("nosuch");
-    assertThat(primary.sql("show work_mem")).as("what did no harm").isEqualTo("1MB");
-  }
-
-  @Test
-  void alterSystemStaysIfTheServerDoesNotStartWithoutItEither() throws Exception {
+  void aSettingWithWhichTheServerDoesNotStartStays() throws Exception {
     execute(primary, "alter system set shared_preload_libraries = 'nosuch'");
     primary.does(new Stop());
-    addByHand(primary.config.hbaFile(), "rubbish");
     primary.refuses(new StartDetached());
+    assertThat(primary.facts().trouble().orElseThrow()).contains("nosuch");
     assertThat(primary.config.directory().autoConf().value("shared_preload_libraries"))
         .hasValue("nosuch");
   }
