@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
     subcommands = {
       FailoverBench.class,
       SaturationBench.class,
+      SlowHostsBench.class,
       TopologyBench.class,
       ClientsBench.class
     })
