@@ -141,8 +141,10 @@ final class LeadershipMoverTest {
     ClusterView view =
         new ClusterView(
             state,
+            state.policy().times(),
             new TreeMap<>(),
             new VerdictWithEvidence(Verdict.HEALTHY, List.of()),
+            Optional.empty(),
             now(),
             new MonoTime(0),
             Optional.empty(),

@@ -51,11 +51,11 @@ final class ServingPrimariesStay implements Invariant {
           world.host(before.reigns().getLast().primary()),
           leader,
           world.clock().micros() - patience(before.policy().times()),
-          before.policy().times().effect().toNanos() / 1000);
+          before.policy().times().grace().toNanos() / 1000);
     }
 
     private static long patience(Policy.Times times) {
-      return times.silent().plus(times.effect()).toNanos() / 1000;
+      return times.silent().plus(times.grace()).toNanos() / 1000;
     }
 
     void check(ReplicatedCommand.BeginEpoch begin) {

@@ -57,7 +57,7 @@ public final class ApiValueMapper {
         .setLossBoundBytes(policy.lossBoundBytes())
         .setAutomation(ApiEnums.AUTOMATION.write(policy.automation()))
         .setSilentMillis(policy.times().silent().toMillis())
-        .setEffectMillis(policy.times().effect().toMillis())
+        .setEffectMillis(policy.times().grace().toMillis())
         .setDropMillis(policy.times().drop().toMillis())
         .setCaughtUpBytes(policy.times().caughtUpBytes())
         .setLeaseMillis(policy.lease().map(l -> l.length().toMillis()).orElse(0L))

@@ -86,7 +86,7 @@ final class SettingsCodec {
   private static DomainProto.Times write(Policy.Times times) {
     return DomainProto.Times.newBuilder()
         .setSilentNanos(times.silent().toNanos())
-        .setEffectNanos(times.effect().toNanos())
+        .setGraceNanos(times.grace().toNanos())
         .setDropNanos(times.drop().toNanos())
         .setStuckNanos(times.stuck().toNanos())
         .setCaughtUpBytes(times.caughtUpBytes())
@@ -96,7 +96,7 @@ final class SettingsCodec {
   private static Policy.Times read(DomainProto.Times times) {
     return new Policy.Times(
         Duration.ofNanos(times.getSilentNanos()),
-        Duration.ofNanos(times.getEffectNanos()),
+        Duration.ofNanos(times.getGraceNanos()),
         Duration.ofNanos(times.getDropNanos()),
         Duration.ofNanos(times.getStuckNanos()),
         times.getCaughtUpBytes());

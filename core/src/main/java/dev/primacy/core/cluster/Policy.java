@@ -66,19 +66,21 @@ public record Policy(
 
   /**
    * The time limits for failures and delays. They trade speed against needless failovers, never
-   * safety.
+   * safety. Proof of a failure needs no limit, silence has a short one, and a node that shows signs
+   * of life has a long one (docs/detection.md).
    *
    * @param silent how long an agent may send nothing before its node counts as silent
-   * @param effect how long an action may make no progress before it has failed
+   * @param grace how long a step waits for a node that it can do without, and how long the result
+   *     of a probe counts. Missing it never makes a node fail that shows signs of life
    * @param drop how long a synchronous standby may be gone before it is removed from the durability
    *     rule
-   * @param stuck how long a commit may wait for the primary's own disk before the disk counts as
-   *     failed. This is long, so that a slow primary under load is not replaced by another slow one
+   * @param stuck how long writes wait for a living node although another one could take its place,
+   *     for example for the primary's disk or for the target of a switchover
    * @param caughtUpBytes how far a standby may be behind the primary when it enters the durability
    *     rule
    */
   public record Times(
-      Duration silent, Duration effect, Duration drop, Duration stuck, long caughtUpBytes) {
+      Duration silent, Duration grace, Duration drop, Duration stuck, long caughtUpBytes) {
 
     public static final Times DEFAULT =
         new Times(
@@ -94,6 +96,21 @@ public record Policy(
      */
     public Duration doubtful() {
       return Duration.ofNanos(silent.toNanos() / 2); // dividedBy() is slow: it uses BigDecimal
+    }
+
+    /**
+     * How long a living node is waited for if giving it up would undo work, or would gain nothing.
+     */
+    public Duration patience() {
+      return stuck.multipliedBy(3);
+    }
+
+    /** Returns these limits for slow hosts: {@code silent} is longer, but at most {@code stuck}. */
+    public Times tolerating(Duration silence) {
+      Duration limited = silence.compareTo(stuck) < 0 ? silence : stuck;
+      return limited.compareTo(silent) > 0
+          ? new Times(limited, grace, drop, stuck, caughtUpBytes)
+          : this;
     }
   }
 

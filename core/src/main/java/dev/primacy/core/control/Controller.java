@@ -57,9 +57,9 @@ import java.util.stream.Stream;
 public final class Controller {
 
   private static final Duration BETWEEN_PROBES = Duration.ofMillis(200);
-  // Probes are repeated this often within the deadline for one action, however short the policy
-  // makes it. So a result is renewed before it is too old to count.
-  private static final int PROBES_PER_EFFECT = 4;
+  // Probes are repeated this often while one result counts, however short the policy makes that
+  // time.
+  private static final int PROBES_PER_GRACE = 4;
 
   private final ManagerObservations watch;
 
@@ -208,7 +208,7 @@ public final class Controller {
    * waits for its standbys in vain. The results show whether the fault lies with that node alone.
    */
   private void askForConnections(ClusterView view, MonoTime now, List<ControllerOutput> outputs) {
-    Duration renewal = view.times().effect().dividedBy(PROBES_PER_EFFECT);
+    Duration renewal = view.times().grace().dividedBy(PROBES_PER_GRACE);
     if (!UnfollowedPrimary.isSuspected(view)
         || connectionsAskedAt.filter(at -> now.since(at).compareTo(renewal) < 0).isPresent()) {
       return;
@@ -234,7 +234,7 @@ public final class Controller {
         view.judgement().isExitReported() && state.primary().isPresent()
             ? watch.suspectedSince()
             : Optional.empty();
-    Duration renewal = Duration.ofNanos(view.times().effect().toNanos() / PROBES_PER_EFFECT);
+    Duration renewal = Duration.ofNanos(view.times().grace().toNanos() / PROBES_PER_GRACE);
     Duration pause = renewal.compareTo(BETWEEN_PROBES) < 0 ? renewal : BETWEEN_PROBES;
     return Stream.of(probedAt, byItsAgent)
         .flatMap(Optional::stream)

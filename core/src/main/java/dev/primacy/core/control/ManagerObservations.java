@@ -13,6 +13,7 @@ import dev.primacy.core.cluster.Operation.Promoting;
 import dev.primacy.core.cluster.Operation.Steady;
 import dev.primacy.core.cluster.Operation.StoppingPrimary;
 import dev.primacy.core.cluster.PhaseTime;
+import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.cluster.Reign;
 import dev.primacy.core.cluster.SyncStandbyGrant;
 import dev.primacy.core.cluster.Verdict;
@@ -55,6 +56,7 @@ final class ManagerObservations {
 
   private final AcknowledgedPositions claims = new AcknowledgedPositions();
 
+  private final LateReports lateReports = new LateReports();
   private int managers;
   private PoolerPause poolers = PoolerPause.NO_POOLERS;
   private Optional<MonoTime> shortSince = Optional.empty();
@@ -86,6 +88,12 @@ final class ManagerObservations {
 
   void reported(AgentReport report, ClusterState state, MonoTime now) {
     NodeObservations sight = sights.getOrDefault(report.node(), NodeObservations.NOTHING);
+    if (sight.connected() && state.primary().filter(report.node()::equals).isPresent()) {
+      sight
+          .report()
+          .ifPresent(
+              last -> lateReports.noteGap(now.since(last.at()), state.policy().times(), now));
+    }
     if (report.hasJustEnrolled(state)) {
       sight = sight.beforeEnrolment(report);
     }
@@ -195,8 +203,10 @@ final class ManagerObservations {
     operationSince = Optional.of(operationSince.orElse(now));
     return new ClusterView(
         state,
+        times(state),
         sights,
         judge(state, now),
+        suspectedSince,
         now,
         operationSince.get(),
         undisturbedSince,
@@ -213,6 +223,10 @@ final class ManagerObservations {
         rules);
   }
 
+  private Times times(ClusterState state) {
+    return lateReports.adapt(state.policy().times());
+  }
+
   private VerdictWithEvidence judge(ClusterState state, MonoTime now) {
     if (state.reigns().isEmpty()) {
       return VerdictWithEvidence.UNKNOWN;
@@ -221,7 +235,7 @@ final class ManagerObservations {
       return VerdictWithEvidence.REPLACED_BY_ORDER;
     }
     Reign last = state.reigns().getLast();
-    return new FailureDetector(sights, managers, state.policy().times(), now, detectorRules)
+    return new FailureDetector(sights, managers, times(state), now, detectorRules)
         .judge(
             last.primary(),
             last.grant(),

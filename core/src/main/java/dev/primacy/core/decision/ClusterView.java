@@ -29,7 +29,10 @@ import java.util.TreeMap;
 /**
  * A snapshot of everything that a decision may depend on.
  *
+ * @param times the policy's time limits, adapted to how slow the hosts have been lately
  * @param judgement the verdict on the current primary
+ * @param suspectedSince since when the primary has been suspected without a break; empty while it
+ *     is not
  * @param operationSince when this manager first saw the current operation
  * @param undisturbedSince since when this manager has seen the confirmed primary healthy without a
  *     break; empty while it is not
@@ -48,8 +51,10 @@ import java.util.TreeMap;
  */
 public record ClusterView(
     ClusterState state,
+    Times times,
     SortedMap<NodeId, NodeObservations> sights,
     VerdictWithEvidence judgement,
+    Optional<MonoTime> suspectedSince,
     MonoTime now,
     MonoTime operationSince,
     Optional<MonoTime> undisturbedSince,
@@ -70,10 +75,6 @@ public record ClusterView(
     leaseEnds = Collections.unmodifiableSortedMap(new TreeMap<>(leaseEnds));
     acknowledged = Collections.unmodifiableSortedMap(new TreeMap<>(acknowledged));
     missingSince = Collections.unmodifiableSortedMap(new TreeMap<>(missingSince));
-  }
-
-  public Times times() {
-    return state.policy().times();
   }
 
   public NodeObservations sight(NodeId node) {
@@ -107,10 +108,22 @@ public record ClusterView(
    * must not have been restored to an older state.
    */
   public Optional<AgentReport> report(NodeId node) {
+    return report(node, times.silent());
+  }
+
+  private Optional<AgentReport> report(NodeId node, Duration age) {
     NodeObservations sight = sight(node);
     return sight.isRestored()
         ? Optional.empty()
-        : sight.fresh(now, times().silent()).filter(r -> r.memory().born() && !isForeign(r));
+        : sight.fresh(now, age).filter(r -> r.memory().born() && !isForeign(r));
+  }
+
+  /**
+   * Like {@link #report}, but the agent may be late, as long as its connection is open. Such a
+   * report is a reason to wait for the node, and never evidence.
+   */
+  Optional<AgentReport> lateReport(NodeId node) {
+    return report(node, times.stuck());
   }
 
   /**
@@ -142,7 +155,7 @@ public record ClusterView(
 
   /** How long the managers wait for the state file of a known node's agent; 30 s by default. */
   public Duration memoryPatience() {
-    return times().effect().multipliedBy(15);
+    return times.patience();
   }
 
   /**

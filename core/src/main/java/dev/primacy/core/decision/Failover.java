@@ -33,10 +33,7 @@ import java.util.Optional;
  */
 final class Failover {
 
-  // In units of Policy.Times.effect, the deadline for one action. If the chosen node would have too
-  // few synchronous standbys, the choice waits this long for a crashed old primary to become a
-  // candidate. Waiting costs nothing, because no commit could be acknowledged until then anyway.
-  private static final int PATIENCE = 15;
+  private static final int MOST_DOUBLINGS = 3;
 
   private Failover() {}
 
@@ -158,19 +155,19 @@ final class Failover {
 
   /**
    * Whether to wait for another node that may still become a candidate, and so a synchronous
-   * standby or the better choice.
+   * standby or the better choice. That costs nothing: no commit could be acknowledged without it.
    */
   private static boolean isWorthWaiting(
       ClusterView view, ChoosingPrimary begun, PrimaryChoice choice) {
-    Duration effect = view.times().effect();
+
     boolean othersMayCome =
         view.state().nodes().ids().stream()
             .filter(n -> !n.equals(choice.candidate()) && !choice.followers().contains(n))
             .filter(n -> !isStoppedByOrder(view, begun, n))
             .filter(n -> !UnfollowedPrimary.isPassedOver(view, begun, n))
             .flatMap(n -> view.report(n).stream())
-            .anyMatch(r -> mayBecomeRecruit(view, begun, r));
-    return othersMayCome && !view.operationLasts(effect.multipliedBy(PATIENCE));
+            .anyMatch(r -> mayBecomeRecruit(view, begun, r) && r.facts().trouble().isEmpty());
+    return othersMayCome && !view.operationLasts(view.times().patience());
   }
 
   /**
@@ -192,23 +189,23 @@ final class Failover {
     return begun
             .preferred()
             .filter(p -> !p.equals(choice.candidate()))
-            .flatMap(view::report)
-            .filter(r -> mayBecomeRecruit(view, begun, r))
+            .flatMap(view::lateReport)
+            .filter(r -> view.report(r.node()).isEmpty() || mayBecomeRecruit(view, begun, r))
+            // A server that runs may only be slow. One that failed to start will fail again.
+            .filter(
+                r -> r.facts().trouble().isEmpty() || !(r.server() instanceof ObservedServer.Down))
             .isPresent()
-        && !view.operationLasts(view.times().effect().multipliedBy(2));
+        && !view.operationLasts(view.times().stuck());
   }
 
   private static boolean mayBecomeRecruit(
       ClusterView view, ChoosingPrimary begun, AgentReport report) {
-    boolean inProgress =
-        switch (report.server()) {
-          case ObservedServer.Down _, ObservedServer.Unresponsive _, ObservedServer.Primary _ ->
-              true;
-          case ObservedServer.Standby s ->
-              !s.isDetached() || !s.settled() || !report.obeys(view.state().epoch(), begun.index());
-          case ObservedServer.Absent _, ObservedServer.Unusable _ -> false;
-        };
-    return inProgress && report.facts().trouble().isEmpty();
+    return switch (report.server()) {
+      case ObservedServer.Down _, ObservedServer.Unresponsive _, ObservedServer.Primary _ -> true;
+      case ObservedServer.Standby s ->
+          !s.isDetached() || !s.settled() || !report.obeys(view.state().epoch(), begun.index());
+      case ObservedServer.Absent _, ObservedServer.Unusable _ -> false;
+    };
   }
 
   private static Decision promoteAndConfirm(ClusterView view) {
@@ -217,9 +214,9 @@ final class Failover {
     if (primary.filter(p -> !p.marker().isBefore(reign.epoch())).isPresent()) {
       return new Commit(new Confirm(reign.epoch(), primary.get().lineage(), view.phaseTimes()));
     }
-    Optional<Observation> failure = failure(view, reign);
-    if (failure.isPresent()) {
-      return begin(view, Verdict.PROMOTION_FAILED, List.of(failure.get()));
+    List<Observation> failure = failure(view, reign);
+    if (!failure.isEmpty()) {
+      return begin(view, Verdict.PROMOTION_FAILED, failure);
     }
     if (UnfollowedPrimary.isUnreachable(view)) {
       return replaceUnfollowed(view);
@@ -236,32 +233,61 @@ final class Failover {
   }
 
   /**
-   * Returns evidence that the chosen node will not become the primary of this epoch: its agent says
-   * so, or has fallen silent.
+   * Returns evidence that the chosen node will not become the primary of this epoch; empty while it
+   * still may. Giving it up stops a server that may be almost ready, and the next node may be just
+   * as slow.
    */
-  private static Optional<Observation> failure(ClusterView view, Reign reign) {
-    Optional<AgentReport> report = view.report(reign.primary());
-    Observation seen =
-        new Observation("agent " + reign.primary(), Observation.Seen.PROMOTION_FAILED, 0);
-    if (view.is(Verdict.REBORN)) {
-      return Optional.of(seen); // the agent no longer knows whether it promoted in this epoch
+  private static List<Observation> failure(ClusterView view, Reign reign) {
+    String agent = "agent " + reign.primary();
+    // An agent that lost its memory no longer knows whether it promoted in this epoch.
+    if (view.is(Verdict.REBORN)
+        || view.report(reign.primary()).filter(r -> hasFailed(r.server(), reign)).isPresent()) {
+      return List.of(new Observation(agent, Observation.Seen.PROMOTION_FAILED, 0));
     }
-    if (report.isEmpty()) {
-      boolean gone =
-          view.operationLasts(view.times().effect())
-              && view.sight(reign.primary()).isSilentFor(view.now(), view.times().effect());
-      return gone ? Optional.of(seen) : Optional.empty();
+    if (!isGone(view, reign.primary()) && !hangs(view)) {
+      return List.of();
     }
-    boolean failed =
-        switch (report.get().server()) {
-          case ObservedServer.Primary p -> !p.lineage().current().equals(reign.timeline());
-          // A standby may be in the middle of its promotion. If the promotion fails, the agent
-          // stops the server.
-          case ObservedServer.Standby s -> !canStillBePromoted(s, reign);
-          case ObservedServer.Down _, ObservedServer.Absent _, ObservedServer.Unusable _ -> true;
-          case ObservedServer.Unresponsive _ -> false;
-        };
-    return failed ? Optional.of(seen) : Optional.empty();
+    List<Observation> seen = view.judgement().evidence();
+    return seen.isEmpty()
+        ? List.of(new Observation(agent, Observation.Seen.AGENT_SILENT, 0))
+        : seen;
+  }
+
+  /** Whether the chosen node's agent is silent, and it or its host shows no sign of life. */
+  private static boolean isGone(ClusterView view, NodeId chosen) {
+    Duration limit = grown(view, view.times().grace());
+    boolean lifeless =
+        !view.sight(chosen).connected() || view.is(Verdict.UNREACHABLE) || view.is(Verdict.CRASHED);
+    return lifeless
+        && view.operationLasts(limit)
+        && view.sight(chosen).isSilentFor(view.now(), limit);
+  }
+
+  /** Whether the chosen node's agent or server has not answered once for a long time. */
+  private static boolean hangs(ClusterView view) {
+    Duration limit = grown(view, view.times().patience());
+    return !view.is(Verdict.DUPLICATE)
+        && view.operationLasts(limit)
+        && view.suspectedSince()
+            .filter(at -> view.now().since(at).compareTo(limit) >= 0)
+            .isPresent();
+  }
+
+  /** Doubles a limit for each promotion that has failed since the last confirmed primary. */
+  private static Duration grown(ClusterView view, Duration limit) {
+    int failed = view.state().reigns().size() - 2; // not the confirmed one, nor the present one
+    return limit.multipliedBy(1L << Math.clamp(failed, 0, MOST_DOUBLINGS));
+  }
+
+  private static boolean hasFailed(ObservedServer server, Reign reign) {
+    return switch (server) {
+      case ObservedServer.Primary p -> !p.lineage().current().equals(reign.timeline());
+      // A standby may be in the middle of its promotion. If the promotion fails, the agent
+      // stops the server.
+      case ObservedServer.Standby s -> !canStillBePromoted(s, reign);
+      case ObservedServer.Down _, ObservedServer.Absent _, ObservedServer.Unusable _ -> true;
+      case ObservedServer.Unresponsive _ -> false;
+    };
   }
 
   /**

@@ -38,9 +38,6 @@ import java.util.OptionalLong;
  */
 final class NodeAdmission {
 
-  // In units of Policy.Times.effect, the deadline for one action.
-  private static final int FOUNDING = 30;
-
   private NodeAdmission() {}
 
   static Decision decide(ClusterView view) {
@@ -118,7 +115,7 @@ final class NodeAdmission {
    * did create a server, its data belongs to no cluster, and an operator must deal with it.
    */
   private static boolean isBootstrapNodeLost(ClusterView view) {
-    Duration patience = view.times().effect().multipliedBy(FOUNDING);
+    Duration patience = view.times().patience().multipliedBy(2);
     return view.operationLasts(patience)
         && view.sight(view.state().reigns().getLast().primary()).isSilentFor(view.now(), patience);
   }
@@ -217,7 +214,7 @@ final class NodeAdmission {
    * for a moment only.
    */
   private static boolean waitedLong(ClusterView view) {
-    return view.operationLasts(view.times().effect());
+    return view.operationLasts(view.times().grace());
   }
 
   /**

@@ -129,7 +129,7 @@ public final class NodeGoals {
    */
   private static boolean isPledgedInVain(ClusterView view, ChoosingPrimary begun) {
     return PrimaryChoiceResult.pledgedPrimary(view, begun).isPresent()
-        && view.operationLasts(view.times().effect());
+        && view.operationLasts(view.times().grace());
   }
 
   /**
@@ -155,7 +155,7 @@ public final class NodeGoals {
             .flatMap(n -> view.report(n).stream())
             .filter(r -> r.server() instanceof ObservedServer.Standby)
             .allMatch(r -> isIn(view, begun, r));
-    return !enough && (othersAreIn || view.operationLasts(view.times().effect()));
+    return !enough && (othersAreIn || view.operationLasts(view.times().grace()));
   }
 
   private static boolean isIn(ClusterView view, ChoosingPrimary begun, AgentReport report) {
@@ -184,7 +184,7 @@ public final class NodeGoals {
     return wasInCharge
             && !isMissed
             && !isStandby(view, id)
-            && !view.operationLasts(view.times().effect())
+            && !view.operationLasts(view.times().grace())
         ? new Goal.Stopped()
         : new Goal.Detached();
   }

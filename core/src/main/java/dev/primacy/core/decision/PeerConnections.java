@@ -29,6 +29,11 @@ final class PeerConnections {
     return tried(node).anyMatch(e -> e.getValue().answer().isSignOfLife());
   }
 
+  /** Whether the node has accepted a connection, and only its answer did not come in time. */
+  boolean isSlow(NodeId node) {
+    return tried(node).anyMatch(e -> e.getValue().answer() == ProbeResult.Answer.MUTE);
+  }
+
   /** The nodes that have recently tried in vain to connect to {@code node}. */
   List<NodeId> failedTo(NodeId node) {
     return failures(node).map(Map.Entry::getKey).toList();
@@ -55,6 +60,6 @@ final class PeerConnections {
   }
 
   private boolean isRecent(ProbeResult.Asked asked) {
-    return view.now().since(asked.at()).compareTo(view.times().effect()) <= 0;
+    return view.now().since(asked.at()).compareTo(view.times().grace()) <= 0;
   }
 }

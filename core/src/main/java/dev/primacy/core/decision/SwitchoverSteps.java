@@ -114,12 +114,12 @@ final class SwitchoverSteps {
 
   private static boolean isGone(ClusterView view, NodeId node) {
     return view.report(node).isEmpty()
-        && view.sight(node).isSilentFor(view.now(), view.times().effect())
-        && view.operationLasts(view.times().effect());
+        && view.sight(node).isSilentFor(view.now(), view.times().grace())
+        && view.operationLasts(view.times().grace());
   }
 
   private static boolean lasts(ClusterView view, int effects) {
-    Duration limit = view.times().effect().multipliedBy(effects);
+    Duration limit = view.times().grace().multipliedBy(effects);
     return view.operationLasts(limit);
   }
 

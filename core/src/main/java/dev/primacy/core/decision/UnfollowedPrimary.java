@@ -22,10 +22,6 @@ import java.util.List;
  */
 public final class UnfollowedPrimary {
 
-  // In units of Policy.Times.effect, the deadline for one action.
-  private static final int PATIENCE = 5;
-  private static final int PASSED_OVER = 15;
-
   private UnfollowedPrimary() {}
 
   /**
@@ -33,7 +29,7 @@ public final class UnfollowedPrimary {
    * the agents should try which nodes they can connect to.
    */
   public static boolean isSuspected(ClusterView view) {
-    return isWaitingFor(view, view.times().effect());
+    return isWaitingFor(view, view.times().grace());
   }
 
   /** Whether it waits for its standbys, and every node that tried to connect to it has failed. */
@@ -72,7 +68,8 @@ public final class UnfollowedPrimary {
         isFirstAttempt
             && othersAreReached
             && isUnreachable(view)
-            && isWaitingFor(view, view.times().effect().multipliedBy(PATIENCE));
+            && isWaitingFor(
+                view, connections.isSlow(primary) ? view.times().patience() : view.times().stuck());
     return isDue ? connections.evidenceAgainst(primary) : List.of();
   }
 
@@ -83,6 +80,6 @@ public final class UnfollowedPrimary {
   static boolean isPassedOver(ClusterView view, ChoosingPrimary begun, NodeId node) {
     return begun.cause().verdict() == Verdict.NOT_FOLLOWED
         && begun.cause().node().equals(node)
-        && !view.operationLasts(view.times().effect().multipliedBy(PASSED_OVER));
+        && !view.operationLasts(view.times().patience());
   }
 }

@@ -78,6 +78,7 @@ public final class AgentLoop {
   // The effect that succeeded since the loop last waited. If the controller asks for the same one
   // again, its result only needs time to show.
   private Optional<LocalEffect> succeeded = Optional.empty();
+  private Optional<LocalEffect> lastEffect = Optional.empty();
   private boolean lookSoon = true;
   private MonoTime lookAt = new MonoTime(0);
   private Optional<MonoTime> briskUntil = Optional.empty();
@@ -246,7 +247,7 @@ public final class AgentLoop {
   }
 
   private void perform(Acting next, MonoTime now, List<AgentAction> actions) {
-    beBrisk(now);
+    beBriskUnlessRepeated(next.effect(), now);
     justAttached = next.effect() instanceof LocalEffect.Attach;
     if (justAttached) {
       newlyAttachedUntil = briskUntil;
@@ -262,6 +263,8 @@ public final class AgentLoop {
     tooEarly = looking;
     controller.performed(ended.effect(), ended.before());
     retries.note(ended.effect(), done, now);
+    beBriskUnlessRepeated(ended.effect(), now);
+    lastEffect = Optional.of(ended.effect());
     if (done && succeeded.filter(ended.effect()::equals).isEmpty()) {
       succeeded = Optional.of(ended.effect());
       lookAgain(ended.before(), now, actions);
@@ -275,6 +278,13 @@ public final class AgentLoop {
       lookSoon = true;
     } else {
       goBy(before, now, actions);
+    }
+  }
+
+  /** A commit or a checkpoint may wait for minutes. Frequent looks would starve a slow host. */
+  private void beBriskUnlessRepeated(LocalEffect effect, MonoTime now) {
+    if (lastEffect.filter(effect::equals).isEmpty()) {
+      beBrisk(now);
     }
   }
 

@@ -86,10 +86,10 @@ final class ObservationsByOthers {
 
   /**
    * Whether every standby whose agent is heard has tried in vain to reach the node. After the time
-   * limit {@code effect}, missing results are no longer awaited.
+   * limit {@code grace}, missing results are no longer awaited.
    */
   boolean everyStandbyAskedInVain() {
-    return now.since(since).compareTo(times.effect()) >= 0
+    return now.since(since).compareTo(times.grace()) >= 0
         || standbys().allMatch(s -> asked(s).filter(a -> !a.answer().isSignOfLife()).isPresent());
   }
 
@@ -149,7 +149,7 @@ final class ObservationsByOthers {
   // every second. Without this limit, an old observation would count for or against the node for
   // ever.
   private boolean isRecent(MonoTime at) {
-    return !at.isBefore(since) && now.since(at).compareTo(times.effect()) <= 0;
+    return !at.isBefore(since) && now.since(at).compareTo(times.grace()) <= 0;
   }
 
   private Observation sighting(String observer, Seen seen, MonoTime at) {

@@ -226,10 +226,40 @@ final class FailoverTest {
             chosen().sees("b", new ObservedServer.Unresponsive("starting")),
             "PROMOTING"),
         arguments("it says nothing, for a moment", chosen().silent("b", 60_000), "PROMOTING"),
+        arguments("its host is gone", silent(chosen(), "b", Verdict.UNREACHABLE, 2_000), failed),
         arguments(
-            "it says nothing any more",
-            chosen().silent("b", 60_000).given(v -> v.operationMillis(2_000)),
+            "its host accepts connections, so it may only be slow",
+            silent(chosen(), "b", Verdict.FROZEN, 29_000),
+            "PROMOTING"),
+        arguments(
+            "its server answers, and its agent is late",
+            silent(chosen(), "b", Verdict.AGENT_SILENT, 29_000),
+            "PROMOTING"),
+        arguments("its host stays frozen", silent(chosen(), "b", Verdict.FROZEN, 30_000), failed),
+        arguments(
+            "its server stays frozen, while its agent reports",
+            chosen()
+                .sees("b", new ObservedServer.Unresponsive("no answer"))
+                .given(v -> v.judged(Verdict.FROZEN).suspectedFor(30_000).operationMillis(30_000)),
             failed),
+        arguments(
+            "it misses one answer during a long replay",
+            chosen()
+                .sees("b", new ObservedServer.Unresponsive("no answer"))
+                .given(v -> v.judged(Verdict.FROZEN).suspectedFor(3_000).operationMillis(600_000)),
+            "PROMOTING"),
+        arguments(
+            "the second attempt gets twice the patience",
+            silent(chosenAgain(), "c", Verdict.FROZEN, 59_000),
+            "PROMOTING"),
+        arguments(
+            "also if its host shows no sign of life",
+            silent(chosenAgain(), "c", Verdict.UNREACHABLE, 3_900),
+            "PROMOTING"),
+        arguments(
+            "the second attempt ends too",
+            silent(chosenAgain(), "c", Verdict.FROZEN, 60_000),
+            "begin 4: c PROMOTION_FAILED"),
         arguments(
             "its stream was opened anew: that is not silence",
             chosen().reconnected("b").given(v -> v.operationMillis(2_000)),
@@ -275,6 +305,22 @@ final class FailoverTest {
         .candidate("b", "1:100")
         .candidate("c", "1:100")
         .choosePromotion("b", "1:100", "c", 1);
+  }
+
+  private static ClusterBuilder chosenAgain() {
+    return chosen()
+        .begin()
+        .candidate("a", "1:100")
+        .candidate("b", "1:100")
+        .candidate("c", "1:100")
+        .choosePromotion("c", "1:100", "b", 1);
+  }
+
+  private static ClusterBuilder silent(
+      ClusterBuilder cluster, String node, Verdict verdict, long millis) {
+    return cluster
+        .silent(node, millis)
+        .given(v -> v.judged(verdict).suspectedFor(millis).operationMillis(millis));
   }
 
   private static ClusterBuilder reinstated() {

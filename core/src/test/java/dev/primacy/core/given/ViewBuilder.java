@@ -34,6 +34,7 @@ public final class ViewBuilder {
   private final PrimaryBuilder primary = PrimaryBuilder.aPrimary().marker(1);
   private VerdictWithEvidence judgement = new VerdictWithEvidence(Verdict.HEALTHY, List.of());
   private long operationMillis;
+  private Optional<MonoTime> suspectedSince = Optional.empty();
   private Optional<MonoTime> undisturbedSince = Optional.empty();
   private final SortedMap<SyncStandbyGrant, MonoTime> missingSince = new TreeMap<>();
   private Optional<MonoTime> shortSince = Optional.empty();
@@ -55,6 +56,11 @@ public final class ViewBuilder {
   /** Another observer than the primary's own agent has just reached the primary. */
   public ViewBuilder met() {
     judgement = new VerdictWithEvidence(judgement.verdict(), judgement.evidence(), true);
+    return this;
+  }
+
+  public ViewBuilder suspectedFor(long millis) {
+    suspectedSince = Optional.of(NOW.minusMillis(millis));
     return this;
   }
 
@@ -151,8 +157,10 @@ public final class ViewBuilder {
     reports.forEach(report -> report.accept(sights));
     return new ClusterView(
         state,
+        state.policy().times(),
         sights.at(NOW),
         judgement,
+        suspectedSince,
         NOW,
         NOW.minusMillis(operationMillis),
         undisturbedSince,

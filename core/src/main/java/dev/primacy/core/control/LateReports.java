@@ -1,0 +1,43 @@
+package dev.primacy.core.control;
+
+import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.time.MonoTime;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Measures how slow the hosts of a cluster are, by the late reports of its primary's agent.
+ *
+ * <p>A primary that was silent several times, and came back each time, is slow and not dead. A
+ * failover would only add work, so its next silence is tolerated for longer. The measure outlasts a
+ * change of primary, because hosts are often starved together.
+ */
+final class LateReports {
+
+  private static final Duration REMEMBERED = Duration.ofMinutes(1);
+  // Fewer late reports are single stalls, which say nothing about the next one.
+  private static final int REPEATED = 3;
+  private static final int MARGIN = 3;
+
+  private record Gap(Duration length, MonoTime end) {}
+
+  private final List<Gap> longestFirst = new ArrayList<>();
+
+  /** Notes the time between two reports over one connection. */
+  void noteGap(Duration length, Times configured, MonoTime now) {
+    if (length.compareTo(configured.doubtful()) > 0) {
+      longestFirst.add(new Gap(length, now));
+      longestFirst.sort(Comparator.comparing(Gap::length).reversed());
+    }
+    longestFirst.removeIf(gap -> now.since(gap.end()).compareTo(REMEMBERED) > 0);
+  }
+
+  /** Returns the limits that apply now. */
+  Times adapt(Times configured) {
+    return longestFirst.size() < REPEATED
+        ? configured
+        : configured.tolerating(longestFirst.get(REPEATED - 1).length().multipliedBy(MARGIN));
+  }
+}
