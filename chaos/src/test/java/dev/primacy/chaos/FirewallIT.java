@@ -40,7 +40,9 @@ class FirewallIT {
           .filteredOn(finding -> !finding.getPassed())
           .extracting(finding -> finding.getCheck())
           .containsExactly(SwitchoverCheck.SWITCHOVER_CHECK_TARGET_REACHED);
-      assertThat(Run.of(CLUSTER.cluster(), "switchover", "--to", next.name(), "--yes").toString())
+      assertThat(
+              Run.of(CLUSTER.cluster(), "switchover", "--to", next.name(), "--yes", "--wait", "0")
+                  .toString())
           .contains("cannot connect to its PostgreSQL");
     }
   }

@@ -7,7 +7,6 @@ import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.RestartServerRequest;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.StatusRequest;
-import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
@@ -79,22 +78,14 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds) {
   }
 
   private void moveAway(String primary) {
-    SwitchoverRequest request =
-        SwitchoverRequest.newBuilder()
-            .setCluster(cluster)
-            .setRequestedBy(System.getProperty("user.name", "unknown"))
-            .build();
     SwitchoverResponse ordered =
-        new Polling(Duration.ofSeconds(seconds))
-            .until(() ->
-                Optional.of(managers.order(o -> o.switchover(request)))
-                    .filter(answer -> answer.getOperation() != 0))
-            .orElseThrow(() ->
-                new CommandFailure(
-                    Exit.FAILED,
-                    "%s is still primary and was not restarted: no standby can replace it now;"
-                            .formatted(primary)
-                        + " to see why: primacy switchover --dry-run"));
+        new SwitchoverRequests(managers, cluster, primary, "").order(Duration.ofSeconds(seconds));
+    if (ordered.getOperation() == 0) {
+      throw new CommandFailure(
+          Exit.FAILED,
+          "%s was not restarted: no standby can replace it now;".formatted(primary)
+              + " to see why: primacy switchover --dry-run");
+    }
     Outcome outcome =
         new OrderedOperation(managers, cluster, ordered.getOperation())
             .outcome(seconds)

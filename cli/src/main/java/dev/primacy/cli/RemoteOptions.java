@@ -34,7 +34,7 @@ final class RemoteOptions {
   @Option(
       names = "--timeout",
       paramLabel = "SECONDS",
-      defaultValue = "5",
+      defaultValue = "20",
       description = "How long to wait for an answer. Default: ${DEFAULT-VALUE}.")
   private int timeout;
 

@@ -3,12 +3,12 @@ package dev.primacy.cli;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.SwitchoverFinding;
-import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.cli.output.OperationProblemText;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -24,6 +24,8 @@ import picocli.CommandLine.Option;
       "If a step takes too long, the old primary stays primary."
     })
 final class SwitchoverCommand implements Runnable {
+
+  private static final int SECONDS_FOR_OBSTACLES = 60;
 
   @Mixin private RemoteOptions remote;
   @Mixin private RemoteOptions.OutputOption output;
@@ -48,7 +50,8 @@ final class SwitchoverCommand implements Runnable {
       paramLabel = "SECONDS",
       defaultValue = "120",
       description =
-          "How long to wait for the result. The switchover continues anyway. Default:"
+          "How long to wait until the target is ready (at most 60 s), and then for the result."
+              + " A switchover that has begun continues anyway. Default:"
               + " ${DEFAULT-VALUE}.")
   private int wait;
 
@@ -65,19 +68,16 @@ final class SwitchoverCommand implements Runnable {
   public void run() {
     try (ManagerClient managers = remote.connect()) {
       String name = cluster.nameFrom(managers);
-      SwitchoverResponse plan = order(managers, name, true);
+      SwitchoverResponse plan = new SwitchoverRequests(managers, name, "", to).dryRun();
       if (plan.getFrom().equals(plan.getTo())) {
         shell.out().println(plan.getTo() + " is already primary; nothing was done");
         return;
       }
       boolean clear = plan.getFindingsList().stream().allMatch(SwitchoverFinding::getPassed);
-      if (dryRun || !clear) {
+      if (dryRun || !(clear || SwitchoverRequests.isWorthWaiting(plan))) {
         shell.out().println(output.format().text(plan, () -> findings(plan)));
         if (!clear) {
-          throw new CommandFailure(
-              Exit.FAILED,
-              "%s cannot replace %s as primary now; nothing was done"
-                  .formatted(plan.getTo(), plan.getFrom()));
+          throw refusal(plan);
         }
         shell.say(
             "a switchover would move the primary from %s to %s; nothing was changed"
@@ -91,29 +91,31 @@ final class SwitchoverCommand implements Runnable {
           "Move the primary from %s to %s? Writes pause for about a second, and open transactions are"
                   .formatted(plan.getFrom(), plan.getTo())
               + " cancelled.");
-      SwitchoverResponse ordered = order(managers, name, false);
-      report(managers, name, ordered);
+      int seconds = Math.min(wait, SECONDS_FOR_OBSTACLES);
+      SwitchoverRequests.obstacles(plan)
+          .forEach(f -> shell.say("waiting for up to %d s: %s".formatted(seconds, f.getFound())));
+      report(
+          managers,
+          name,
+          new SwitchoverRequests(managers, name, plan.getFrom(), to)
+              .order(Duration.ofSeconds(seconds)));
     }
   }
 
-  private SwitchoverResponse order(ManagerClient managers, String name, boolean only) {
-    SwitchoverRequest request =
-        SwitchoverRequest.newBuilder()
-            .setCluster(name)
-            .setTo(to)
-            .setDryRun(only)
-            .setRequestedBy(System.getProperty("user.name", "unknown"))
-            .build();
-    return only
-        ? managers.operator(operator -> operator.switchover(request))
-        : managers.order(operator -> operator.switchover(request));
+  private static CommandFailure refusal(SwitchoverResponse answer) {
+    return new CommandFailure(
+        Exit.FAILED,
+        answer.getFrom().equals(answer.getTo())
+            ? "%s has become primary meanwhile; nothing was done; to see why: primacy explain"
+                .formatted(answer.getFrom())
+            : "%s cannot replace %s as primary now; nothing was done"
+                .formatted(answer.getTo(), answer.getFrom()));
   }
 
   private void report(ManagerClient managers, String name, SwitchoverResponse ordered) {
     if (ordered.getOperation() == 0) {
       shell.out().println(output.format().text(ordered, () -> findings(ordered)));
-      throw new CommandFailure(
-          Exit.FAILED, "the switchover is no longer possible; nothing was done");
+      throw refusal(ordered);
     }
     shell.say(
         "operation %d has started: switchover %s -> %s"

@@ -390,4 +390,14 @@ final class CommandFactoryTest {
       return socket.getLocalPort();
     }
   }
+
+  @Test
+  void aSlowManagerIsWaitedForAndNotCalledStopped() {
+    manager.answerAfterMillis(2100);
+
+    assertThat(run("cluster", "create", "x")).as("an order").isZero();
+    assertThat(run("history", "orders")).as("a question").isZero();
+    assertThat(run("history", "orders", "--timeout", "1")).isEqualTo(3);
+    assertThat(err()).contains("--timeout 4").doesNotContain("start the managers");
+  }
 }

@@ -52,7 +52,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A manager that answers from one imagined cluster, on a real port. */
@@ -67,6 +69,7 @@ final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImplBase
   private volatile Optional<Refusal> refusal = Optional.empty();
   private volatile String lastRequest = "";
   private volatile boolean isSilent;
+  private volatile long delayMillis;
   private volatile StatusResponse status = Answers.status();
   private volatile boolean losesNothing;
   private volatile boolean isUnseen;
@@ -102,6 +105,10 @@ final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImplBase
   /** Takes every request from now on, and answers none. */
   void fallSilent() {
     isSilent = true;
+  }
+
+  void answerAfterMillis(long millis) {
+    delayMillis = millis;
   }
 
   /** What is done about lost managers. */
@@ -165,8 +172,11 @@ final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImplBase
     if (refusal.isPresent()) {
       observer.onError(refusal.get().toException());
     } else {
-      observer.onNext(answer);
-      observer.onCompleted();
+      CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS)
+          .execute(() -> {
+            observer.onNext(answer);
+            observer.onCompleted();
+          });
     }
   }
 

@@ -1,9 +1,11 @@
 package dev.primacy.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.Outcome;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 final class SwitchoverCommandTest extends CommandFixture {
@@ -48,9 +50,10 @@ final class SwitchoverCommandTest extends CommandFixture {
   @Test
   void ordersNothingWhereSomethingStandsInTheWay() {
     manager.hinder("n1 does not stream from the primary");
-    assertThat(run("switchover", "--to", "n1", "--yes")).isEqualTo(1);
+
+    assertThat(run("switchover", "--to", "n1", "--yes", "--wait", "0")).isEqualTo(1);
     assertThat(out()).isEqualTo("NO  n1 does not stream from the primary\n");
-    assertThat(err()).isEqualTo("primacy: n1 cannot replace n2 as primary now; nothing was done\n");
+    assertThat(err()).endsWith("primacy: n1 cannot replace n2 as primary now; nothing was done\n");
     assertThat(manager.ordered()).isZero();
   }
 
@@ -89,5 +92,20 @@ final class SwitchoverCommandTest extends CommandFixture {
     manager.refuse(Refusal.Reason.UNKNOWN_NODE, "no node 'n9' in orders; known: [n1, n2, n3]");
     assertThat(run("switchover", "--to", "n9", "--yes")).isEqualTo(1);
     assertThat(err()).hasLineCount(1).contains("no node 'n9'");
+  }
+
+  @Test
+  void waitsForATargetThatIsAboutToStream() throws Exception {
+    manager.hinder("n1 does not stream from the primary");
+    CompletableFuture<Integer> exit =
+        CompletableFuture.supplyAsync(
+            () -> run("switchover", "--to", "n1", "--yes"), Thread::startVirtualThread);
+    await().until(() -> manager.lastRequest().contains("from: \"n2\""));
+
+    manager.hinder("");
+
+    assertThat(exit.get()).isZero();
+    assertThat(err()).contains("waiting for up to 60 s: n1 does not stream");
+    assertThat(manager.ordered()).isEqualTo(1);
   }
 }

@@ -17,6 +17,7 @@ import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.ChannelCredentials;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -30,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -39,7 +41,8 @@ import java.util.stream.Stream;
  */
 public final class ManagerClient implements AutoCloseable {
 
-  private static final Duration ONE_TRY = Duration.ofSeconds(2);
+  // Short, because the next manager may answer. It doubles whenever all of them were too slow.
+  private static final Duration FIRST_TRY = Duration.ofSeconds(2);
   private static final Duration REPAIR = Duration.ofSeconds(20);
   private static final Duration PAUSE = Duration.ofMillis(200);
   private static final int LARGEST_ANSWER = 64 << 20;
@@ -48,6 +51,10 @@ public final class ManagerClient implements AutoCloseable {
   private final Duration timeout;
   private final ChannelCredentials credentials;
   private final Map<String, ManagedChannel> channels = new TreeMap<>();
+
+  // The manager that answered last is asked first.
+  private final List<Address> askingOrder;
+  private Duration oneTry;
 
   private enum Kind {
     QUESTION,
@@ -78,6 +85,8 @@ public final class ManagerClient implements AutoCloseable {
   public ManagerClient(List<Address> addresses, Duration timeout, Optional<TlsFiles> tls) {
     this.addresses = List.copyOf(addresses);
     this.timeout = timeout;
+    this.askingOrder = new ArrayList<>(addresses);
+    this.oneTry = withinTimeout(FIRST_TRY);
     this.credentials = ConnectionSecurity.toManager(tls);
   }
 
@@ -106,7 +115,7 @@ public final class ManagerClient implements AutoCloseable {
     Function<ManagedChannel, StatusResponse> status =
         channel -> operators(channel).status(StatusRequest.getDefaultInstance());
     Optional<Address> member = Optional.empty();
-    for (Address address : addresses) {
+    for (Address address : List.copyOf(askingOrder)) {
       Optional<StatusResponse> told = answer(ask(address, status, Kind.QUESTION));
       if (told.filter(ManagerClient::isFromLeader).isPresent()) {
         return Optional.of(address);
@@ -147,7 +156,11 @@ public final class ManagerClient implements AutoCloseable {
 
   /** Sends an order. Once a manager may have received it, it is not sent to another one. */
   public <T> T order(Function<OperatorServiceBlockingStub, T> order) {
-    return ask(channel -> order.apply(operators(channel)), Kind.ORDER);
+    return ask(
+        channel ->
+            order.apply(
+                operators(channel).withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)),
+        Kind.ORDER);
   }
 
   /**
@@ -165,7 +178,7 @@ public final class ManagerClient implements AutoCloseable {
 
   private OperatorServiceBlockingStub operators(ManagedChannel channel) {
     return OperatorServiceGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(timeOfOneTry(), TimeUnit.NANOSECONDS);
+        .withDeadlineAfter(oneTry.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /** Returns the topology of the named cluster, or of all clusters if the name is empty. */
@@ -174,7 +187,7 @@ public final class ManagerClient implements AutoCloseable {
     return ask(
         channel ->
             TopologyServiceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(timeOfOneTry(), TimeUnit.NANOSECONDS)
+                .withDeadlineAfter(oneTry.toNanos(), TimeUnit.NANOSECONDS)
                 .get(request),
         Kind.QUESTION);
   }
@@ -203,7 +216,7 @@ public final class ManagerClient implements AutoCloseable {
       List<String> unreachable = new ArrayList<>();
       Optional<Refusal> notNow = Optional.empty();
       boolean isSilent = false;
-      for (Address address : addresses) {
+      for (Address address : List.copyOf(askingOrder)) {
         switch (ask(address, question, kind)) {
           case Try.Answered<T>(T answer) -> {
             return answer;
@@ -217,18 +230,29 @@ public final class ManagerClient implements AutoCloseable {
       }
       boolean isOver = deadline - System.nanoTime() < PAUSE.toNanos();
       if (notNow.isEmpty() && (isOver || !isSilent)) {
-        throw noManager(unreachable);
+        throw noManager(unreachable, isSilent);
       }
       if (isOver) {
         throw new CommandFailure(Exit.FAILED, sentence(notNow.orElseThrow()));
+      }
+      if (isSilent) {
+        oneTry = withinTimeout(oneTry.multipliedBy(2));
       }
       pause();
     }
   }
 
   private <T> Try<T> ask(Address address, Function<ManagedChannel, T> question, Kind kind) {
+    ManagedChannel channel = channel(address);
+    if (kind == Kind.ORDER && !awaitConnection(channel)) {
+      return new Try.Unreachable<>("no answer in time", true);
+    }
     try {
-      return new Try.Answered<>(question.apply(channel(address)));
+      T answer = question.apply(channel);
+      if (askingOrder.remove(address)) {
+        askingOrder.addFirst(address);
+      }
+      return new Try.Answered<>(answer);
     } catch (StatusRuntimeException e) {
       Optional<Refusal> refusal = Refusal.in(e);
       if (refusal.isPresent()) {
@@ -267,6 +291,21 @@ public final class ManagerClient implements AutoCloseable {
                     .formatted(address, e.getStatus()));
       };
     }
+  }
+
+  /**
+   * Returns false if connecting neither succeeds nor fails in time. No order has been sent then.
+   */
+  private boolean awaitConnection(ManagedChannel channel) {
+    long deadline = System.nanoTime() + oneTry.toNanos();
+    while (List.of(ConnectivityState.IDLE, ConnectivityState.CONNECTING)
+        .contains(channel.getState(true))) {
+      if (deadline - System.nanoTime() < 0) {
+        return false;
+      }
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
+    }
+    return true;
   }
 
   private static <T> Try<T> refused(Refusal refusal) {
@@ -308,7 +347,14 @@ public final class ManagerClient implements AutoCloseable {
     return text == null ? "unavailable" : text.replaceAll(": /?[^ ]*$", "");
   }
 
-  private CommandFailure noManager(List<String> unreachable) {
+  private CommandFailure noManager(List<String> unreachable, boolean isSilent) {
+    if (isSilent) {
+      return new CommandFailure(
+          Exit.NO_MANAGER,
+          ("no manager answers: %s; their hosts may be overloaded, down or cut off;"
+                  + " to wait longer: --timeout %d")
+              .formatted(String.join(", ", unreachable), timeout.toSeconds() * 4));
+    }
     String tls =
         credentials instanceof TlsChannelCredentials
             ? ""
@@ -320,8 +366,8 @@ public final class ManagerClient implements AutoCloseable {
             + tls);
   }
 
-  private long timeOfOneTry() {
-    return Math.min(timeout.toNanos(), ONE_TRY.toNanos());
+  private Duration withinTimeout(Duration time) {
+    return time.compareTo(timeout) < 0 ? time : timeout;
   }
 
   private ManagedChannel channel(Address address) {

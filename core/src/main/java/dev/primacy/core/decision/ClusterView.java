@@ -145,7 +145,7 @@ public record ClusterView(
         && sight.report().filter(h -> isRunning(h.report().server())).isEmpty();
   }
 
-  private static boolean isRunning(ObservedServer server) {
+  static boolean isRunning(ObservedServer server) {
     return switch (server) {
       case ObservedServer.Primary _, ObservedServer.Standby _, ObservedServer.Unresponsive _ ->
           true;

@@ -26,8 +26,7 @@ import java.util.Optional;
 final class SwitchoverSteps {
 
   // In units of Policy.Times.effect, the deadline for one action.
-  private static final int FOR_HINDRANCES = 5;
-  private static final int FOR_CHECKPOINT = 30;
+
   private static final int FOR_STOP = 5;
 
   private SwitchoverSteps() {}
@@ -40,7 +39,10 @@ final class SwitchoverSteps {
     NodeId target = move.order().to();
     Optional<OperationProblem> hindrance = SwitchoverPreflight.hindrance(view, target);
     if (hindrance.isPresent()) {
-      return lasts(view, FOR_HINDRANCES)
+      // Clients notice nothing of this wait, so a target that runs gets as long as the checkpoint.
+      boolean runs =
+          view.lateReport(target).filter(r -> ClusterView.isRunning(r.server())).isPresent();
+      return view.operationLasts(runs ? preparation(view) : view.times().stuck())
           ? new Commit(new ReplicatedCommand.CancelSwitchover(hindrance.get()))
           : new Hold(NoActionReason.WAITING_FOR_TARGET);
     }
@@ -49,10 +51,14 @@ final class SwitchoverSteps {
     if (written) {
       return awaitPoolers(view, move);
     }
-    return lasts(view, FOR_CHECKPOINT)
+    return view.operationLasts(preparation(view))
         ? new Commit(
             new ReplicatedCommand.CancelSwitchover(OperationProblem.of(Kind.CHECKPOINT_TOO_SLOW)))
         : new Hold(NoActionReason.WAITING_FOR_CHECKPOINT);
+  }
+
+  private static Duration preparation(ClusterView view) {
+    return view.times().patience().multipliedBy(2);
   }
 
   /** The poolers pause last, so that their clients do not wait for the checkpoint. */
@@ -61,7 +67,7 @@ final class SwitchoverSteps {
     if (view.poolers().allPausedFor() >= move.index() || (failed && move.order().isForShutdown())) {
       return new Commit(new ReplicatedCommand.StopPrimary(view.nextEpoch()));
     }
-    return failed || lasts(view, FOR_CHECKPOINT + FOR_STOP)
+    return failed || view.operationLasts(preparation(view).plus(view.times().stuck()))
         ? new Commit(
             new ReplicatedCommand.CancelSwitchover(OperationProblem.of(Kind.POOLER_NOT_PAUSED)))
         : new Hold(NoActionReason.WAITING_FOR_POOLERS);
@@ -113,7 +119,7 @@ final class SwitchoverSteps {
   }
 
   private static boolean isGone(ClusterView view, NodeId node) {
-    return view.report(node).isEmpty()
+    return view.lateReport(node).isEmpty()
         && view.sight(node).isSilentFor(view.now(), view.times().grace())
         && view.operationLasts(view.times().grace());
   }
