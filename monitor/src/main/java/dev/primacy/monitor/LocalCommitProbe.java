@@ -78,7 +78,7 @@ final class LocalCommitProbe implements AutoCloseable {
       SuperuserSession open = session;
       if (open == null || !open.isKept()) {
         close();
-        open = SuperuserSession.open(config, config.times().look());
+        open = SuperuserSession.open(config, config.times().patience());
         open.answerAnyTime();
         session = open;
         idleUntil = Deadline.in(Duration.ZERO);

@@ -36,7 +36,7 @@ public final class Checkpoints implements AutoCloseable {
     }
     close();
     begun = wanted;
-    SuperuserSession opened = SuperuserSession.open(config, config.times().look());
+    SuperuserSession opened = SuperuserSession.open(config, config.times().effect());
     opened.answerAnyTime();
     session = opened;
     Thread.ofVirtual().name("checkpoint-" + number).start(() -> run(opened, wanted));

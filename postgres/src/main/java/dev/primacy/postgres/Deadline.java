@@ -47,13 +47,18 @@ public record Deadline(long atNanos, BooleanSupplier givenUp) {
     return Duration.ofNanos(Math.max(0, atNanos - System.nanoTime()));
   }
 
-  /** Polls the condition until it holds. Returns false if the deadline passes first. */
+  /**
+   * Polls the condition until it holds, less often as the wait lasts. Returns false if the deadline
+   * passes first.
+   */
   public boolean await(Duration interval, Condition condition) throws SQLException, IOException {
+    long begun = System.nanoTime();
     while (!condition.holds()) {
       if (hasPassed()) {
         return false;
       }
-      LockSupport.parkNanos(interval.toNanos());
+      LockSupport.parkNanos(
+          ServerStateLock.pause(interval, Duration.ofNanos(System.nanoTime() - begun)).toNanos());
     }
     return true;
   }

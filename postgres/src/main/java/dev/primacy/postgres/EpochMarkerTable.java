@@ -78,7 +78,7 @@ public final class EpochMarkerTable implements AutoCloseable {
       before.session.close();
     }
     LocalServerSettings config = instance.config();
-    SuperuserSession session = SuperuserSession.open(config, DATABASE, config.times().look());
+    SuperuserSession session = SuperuserSession.open(config, DATABASE, config.times().effect());
     Attempt attempt = new Attempt(life, order.epoch(), session);
     latest.set(attempt);
     Thread.ofVirtual().name("marker-" + order.epoch()).start(() -> write(attempt, order));

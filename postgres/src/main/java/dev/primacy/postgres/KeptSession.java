@@ -3,21 +3,21 @@ package dev.primacy.postgres;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one session open during one incarnation of the server. After a timeout it waits a second
- * before it opens the next session. Otherwise sessions would pile up on a server that hangs.
+ * Keeps one session open during one incarnation of the server. After a timeout, the next session is
+ * opened in the background, with a long time limit. So sessions do not pile up on a server that
+ * hangs, and a slow server is not asked again and again for logins that it cannot finish in time.
  */
 final class KeptSession implements AutoCloseable {
-
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
 
   private final LocalServerSettings config;
   private final Optional<String> database;
   private @Nullable SuperuserSession session;
   private long life;
-  private @Nullable Deadline notBefore;
+  private @Nullable CompletableFuture<Optional<SuperuserSession>> slowLogin;
 
   /**
    * @param database the database that the session must be in; empty if any will do
@@ -33,44 +33,75 @@ final class KeptSession implements AutoCloseable {
    * @param answer time limit for each answer from now on
    */
   SuperuserSession of(long wanted, Duration answer) throws SQLException {
-    SuperuserSession kept = session;
-    if (kept != null && kept.isKept() && life == wanted) {
-      kept.answerWithin(answer);
-      return kept;
+    if (life != wanted) {
+      close();
+      life = wanted;
     }
-    close();
-    if (notBefore != null && !notBefore.hasPassed()) {
+    SuperuserSession kept = session;
+    if (kept == null || !kept.isKept()) {
+      closeSession();
+      kept = next(answer);
+      session = kept;
+    }
+    kept.answerWithin(answer);
+    return kept;
+  }
+
+  private SuperuserSession next(Duration answer) throws SQLException {
+    if (slowLogin != null && !slowLogin.isDone()) {
       throw new SQLException("no answer a moment ago", "08006");
     }
+    Optional<SuperuserSession> opened = slowLogin == null ? Optional.empty() : slowLogin.join();
+    slowLogin = null;
     try {
-      Duration look = config.times().look();
-      SuperuserSession opened =
-          database.isPresent()
-              ? SuperuserSession.open(config, database.get(), look)
-              : SuperuserSession.open(config, look);
-      opened.answerWithin(answer);
-      session = opened;
-      life = wanted;
-      notBefore = null;
-      return opened;
+      return opened.isPresent() ? opened.get() : open(answer);
     } catch (SQLException e) {
       noticeSilence(e);
       throw e;
     }
   }
 
-  /** Must be called after each failure. Only after a timeout is the next session delayed. */
+  private SuperuserSession open(Duration answer) throws SQLException {
+    return database.isPresent()
+        ? SuperuserSession.open(config, database.get(), answer)
+        : SuperuserSession.open(config, answer);
+  }
+
+  /** Must be called after each failure. Only a timeout moves the next login to the background. */
   void noticeSilence(SQLException trouble) {
-    if (SuperuserSession.isTimeout(trouble)) {
-      notBefore = Deadline.in(PATIENCE);
+    if (slowLogin == null && SuperuserSession.isTimeout(trouble)) {
+      closeSession();
+      slowLogin =
+          CompletableFuture.supplyAsync(
+              this::openPatiently, Thread.ofVirtual().name("slow-login")::start);
+    }
+  }
+
+  private Optional<SuperuserSession> openPatiently() {
+    Optional<SuperuserSession> opened = Optional.empty();
+    try {
+      opened = Optional.of(open(config.times().patience()));
+      var _ = ServerState.read(opened.get()); // the first statement of a session is its slowest
+      return opened;
+    } catch (SQLException e) {
+      opened.ifPresent(SuperuserSession::close);
+      return Optional.empty(); // the next caller tries again, and gets the reason
+    }
+  }
+
+  private void closeSession() {
+    if (session != null) {
+      session.close();
+      session = null;
     }
   }
 
   @Override
   public void close() {
-    if (session != null) {
-      session.close();
-      session = null;
+    closeSession();
+    if (slowLogin != null) {
+      var _ = slowLogin.thenAccept(opened -> opened.ifPresent(SuperuserSession::close));
+      slowLogin = null;
     }
   }
 }

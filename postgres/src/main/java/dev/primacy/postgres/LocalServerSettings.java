@@ -71,7 +71,7 @@ public record LocalServerSettings(
    *
    * @param look one reading of the server's state
    * @param effect one attempt of an effect that has no limit of its own in this record
-   * @param promote a promotion in which no more WAL is replayed
+   * @param patience a wait for a living server that does not keep the agent from reporting
    * @param copy copying all data from another node
    * @param immediate an immediate stop, before the processes are killed one by one
    */
@@ -79,7 +79,7 @@ public record LocalServerSettings(
       Duration look,
       Duration effect,
       Duration immediate,
-      Duration promote,
+      Duration patience,
       Duration bootstrap,
       Duration copy) {
     public static final Times DEFAULT =

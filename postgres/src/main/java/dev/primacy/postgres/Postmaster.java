@@ -69,6 +69,10 @@ public record Postmaster(
     }
   }
 
+  public boolean isStarting() {
+    return status.equals("starting");
+  }
+
   public boolean acceptsSessions() {
     return status.equals("ready");
   }
@@ -99,6 +103,14 @@ public record Postmaster(
             RunningProcesses.title(child.pid())
                 + RunningProcesses.processorTicks(child.pid()) / TICKS_OF_WORK)
         .orElse("");
+  }
+
+  /** Returns the processor time that the startup process has used, in hundredths of a second. */
+  public long startupTicks() throws IOException {
+    return children().stream()
+        .filter(child -> RunningProcesses.title(child.pid()).contains("startup"))
+        .mapToLong(child -> RunningProcesses.processorTicks(child.pid()))
+        .sum();
   }
 
   /** Returns whether a session on the local socket waits for a lock, as its title says. */

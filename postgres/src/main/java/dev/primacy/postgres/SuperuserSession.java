@@ -186,6 +186,14 @@ public final class SuperuserSession implements AutoCloseable {
     }
   }
 
+  /**
+   * Whether the session timed out or was ended (SQLSTATE classes 08 and 57). A new one may work.
+   */
+  public static boolean isLost(SQLException trouble) {
+    String state = String.valueOf(trouble.getSQLState());
+    return state.startsWith("08") || state.startsWith("57");
+  }
+
   static boolean isTimeout(SQLException trouble) {
     for (Throwable cause = trouble; cause != null; cause = cause.getCause()) {
       if (cause instanceof SocketTimeoutException) {

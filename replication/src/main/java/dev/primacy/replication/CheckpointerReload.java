@@ -29,7 +29,7 @@ final class CheckpointerReload {
     LocalServerSettings config = instance.config();
     // A new session: before the postmaster creates it, it has signalled the reload to all
     // processes.
-    SuperuserSession asking = SuperuserSession.open(config, config.times().look());
+    SuperuserSession asking = SuperuserSession.open(config, config.times().effect());
     int pid = asking.one("select pg_backend_pid()", row -> row.getInt(1));
     AtomicBoolean ended = new AtomicBoolean();
     Thread.ofVirtual().name("checkpoint").start(() -> checkpoint(asking, ended));

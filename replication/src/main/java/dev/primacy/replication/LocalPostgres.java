@@ -71,6 +71,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private final ServerLogRotation log;
   private final CloneSlots cloneSlots;
   private final Rebuilding rebuilding;
+  private final Promoting promoting;
   private volatile Optional<Copying> copying = Optional.empty();
   private volatile Optional<String> trouble = Optional.empty();
 
@@ -103,6 +104,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     this.cloneSlots = new CloneSlots(config);
     this.rebuilding =
         new Rebuilding(instance, notes, cloneSlots, done -> copying = Optional.of(done));
+    this.promoting = new Promoting(instance);
     this.checkpoints = new Checkpoints(config);
     this.settings = new OwnedSettingsWatch(instance, notes, changedBack);
     this.hostSettings = new HostSettingsWatch(instance, changedBack);
@@ -251,16 +253,9 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private Duration timeFor(LocalEffect effect) {
     return switch (effect) {
       case CreateDatabaseCluster _ -> config.times().bootstrap();
-      case Promote _ -> config.times().promote();
+      case Promote _, StartDetached _ -> config.times().patience();
       case Clone _, Rewind _ -> config.times().copy();
-      case StartDetached _,
-          Stop _,
-          StopCleanly _,
-          Checkpoint _,
-          Detach _,
-          Attach _,
-          LoadRule _,
-          WriteMarker _ ->
+      case Stop _, StopCleanly _, Checkpoint _, Detach _, Attach _, LoadRule _, WriteMarker _ ->
           config.times().effect();
     };
   }
@@ -270,9 +265,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    * must not, because looks wait for them.
    */
   private Duration answerFor(LocalEffect effect) {
-    return effect instanceof Clone || effect instanceof Rewind
-        ? config.times().effect()
-        : timeFor(effect);
+    return effect instanceof CreateDatabaseCluster ? timeFor(effect) : config.times().effect();
   }
 
   private EffectOutcome carryOutAlone(LocalEffect effect, Deadline deadline)
@@ -292,7 +285,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     return switch (effect) {
       case CreateDatabaseCluster order ->
           new Bootstrapping(instance, notes).run(order.token(), deadline);
-      case StartDetached _ -> new Starting(instance, notes).detached(deadline);
+      case StartDetached _ -> start(deadline);
       case Stop _ -> new Stopping(instance).run(deadline);
       case StopCleanly _ -> new Stopping(instance).beginCleanly();
       case Checkpoint order -> checkpoints.begin(order.number(), notes.life());
@@ -304,6 +297,16 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       case Rewind order -> rebuilding.rewind(order, deadline);
       case Clone order -> rebuilding.clone(order, deadline);
     };
+  }
+
+  /**
+   * A start whose postmaster lives has not failed: recovery may take hours, and looks show its end.
+   */
+  private EffectOutcome start(Deadline deadline) throws IOException, SQLException {
+    EffectOutcome started = new Starting(instance, notes).detached(deadline);
+    return instance.postmaster().filter(Postmaster::isStarting).isPresent()
+        ? EffectOutcome.DONE
+        : started;
   }
 
   private void noticeLife() throws IOException {
@@ -329,14 +332,14 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     if (closedEnd.isPresent()) {
       return new ClosedStandbyPromotion(instance).run(order, closedEnd.get(), deadline);
     }
-    boolean waiting = instance.state().inRecovery();
-    EffectOutcome promoted = new Promoting(instance).run(order, deadline);
+    boolean waiting = promoting.state().inRecovery();
+    EffectOutcome promoted = promoting.run(order, deadline);
     // If the server was a primary already, the rule that its processes use is unknown. A later
     // LoadRule proves it.
     if (waiting && promoted instanceof EffectOutcome.Done) {
       // The rule was set in recovery and read back, so each process that started since then uses
       // it.
-      Lsn barrier = WalEnd.flushed(instance.directory(), instance.state());
+      Lsn barrier = WalEnd.flushed(instance.directory(), promoting.state());
       notes.loaded(new IncarnationObservations.Proven(order.number(), order.rule(), barrier));
     }
     return promoted;

@@ -28,6 +28,9 @@ import java.util.Optional;
 /**
  * Promotes a detached standby to primary on exactly the ordered timeline. It prepares the history
  * files, loads the durability rule, promotes at once, and then restores {@code standby.signal}.
+ *
+ * <p>A promotion has one attempt in its epoch. So it waits for a server that lives but does not
+ * answer, until the managers give a newer order.
  */
 final class Promoting {
 
@@ -38,14 +41,19 @@ final class Promoting {
   private static final Duration NUDGE = Duration.ofMillis(20);
   private static final long CHECKED_AT_ONCE = 16 << 20; // bytes
 
+  private static final Duration BETWEEN_SAMPLES = Duration.ofSeconds(5);
+
   private final LocalInstance instance;
+  // How long recovery may stand still in a server that answers. It doubles after each such failure.
+  private Duration standstill;
 
   Promoting(LocalInstance instance) {
     this.instance = instance;
+    this.standstill = instance.config().times().patience().multipliedBy(2);
   }
 
   EffectOutcome run(Promote order, Deadline deadline) throws SQLException, IOException {
-    ServerState state = instance.state();
+    ServerState state = state();
     if (!state.inRecovery()) {
       instance.directory().putStandbySignal();
       return EffectOutcome.doneIf(
@@ -58,9 +66,7 @@ final class Promoting {
     if (checkUnreplayedWal(state, deadline) instanceof EffectOutcome.Failed failed) {
       return failed;
     }
-    // The check may have taken minutes.
-    return prepareAndPromote(
-        order, state, instance.turn().deadline(instance.config().times().promote()));
+    return prepareAndPromote(order, state, deadline);
   }
 
   private EffectOutcome prepareAndPromote(Promote order, ServerState state, Deadline deadline)
@@ -70,10 +76,7 @@ final class Promoting {
     // then count.
     EffectOutcome promoted =
         prepare(order.timeline(), written(state), state.settings().archiving())
-            .then(() ->
-                new OwnedSettings(instance)
-                    .put(
-                        Map.of(OwnedSettings.STANDBY_NAMES, order.rule().standbyNames()), deadline))
+            .then(() -> patiently(() -> loadRule(order)))
             .then(() -> promote(deadline));
     return promoted.then(() -> settle(order.timeline()));
   }
@@ -98,7 +101,7 @@ final class Promoting {
       Lsn until = new Lsn(Math.min(upTo.value(), from.value() + CHECKED_AT_ONCE));
       Lsn intact = instance.turn().aside(() -> records.intactUpTo(timeline, from, until));
       // PostgreSQL may have replayed more meanwhile, and removed those files.
-      Lsn replayed = intact.isBefore(upTo) ? instance.state().replayed() : intact;
+      Lsn replayed = intact.isBefore(upTo) ? state().replayed() : intact;
       checked = replayed.isAfter(intact) ? replayed : intact;
       if (deadline.isGivenUp()) {
         return EffectOutcome.failed("a newer order cancelled the promotion");
@@ -139,50 +142,71 @@ final class Promoting {
     return EffectOutcome.DONE;
   }
 
+  private EffectOutcome loadRule(Promote order) throws SQLException, IOException {
+    return new OwnedSettings(instance)
+        .put(
+            Map.of(OwnedSettings.STANDBY_NAMES, order.rule().standbyNames()),
+            instance.turn().deadline(instance.config().times().patience()));
+  }
+
+  /** Does what {@code pg_ctl promote} does. That needs no answer, which could come too late. */
   private EffectOutcome promote(Deadline deadline) throws SQLException, IOException {
-    SuperuserSession session = instance.session();
-    boolean asked = session.one("select pg_promote(false)", row -> row.getBoolean(1));
-    if (!asked) {
-      instance.directory().history().forgetPreparations();
-      return EffectOutcome.failed(
-          "PostgreSQL refused the promotion; see " + instance.config().serverLog());
+    Optional<Postmaster> postmaster = instance.postmaster();
+    if (postmaster.isEmpty()) {
+      return EffectOutcome.failed("PostgreSQL has ended; see " + instance.config().serverLog());
     }
-    return awaitEndOfRecovery(session, deadline);
+    instance.directory().requestPromotion();
+    postmaster.get().signal(Libc.SIGUSR1);
+    try {
+      EffectOutcome ended = patiently(() -> awaitEndOfRecovery(postmaster.get(), deadline));
+      if (ended instanceof EffectOutcome.Done || !deadline.isGivenUp()) {
+        return ended;
+      }
+    } catch (SQLException e) {
+      if (!deadline.isGivenUp()) {
+        throw e;
+      }
+    }
+    // Otherwise the server would complete the promotion, although its order is no longer valid.
+    EffectOutcome _ = new Stopping(instance).run(Deadline.in(instance.config().times().effect()));
+    instance.directory().putStandbySignal();
+    return EffectOutcome.failed("a newer order cancelled the promotion");
   }
 
   /**
-   * Waits until recovery ends, for as long as replay makes progress. No other node would be ready
-   * sooner.
+   * Waits until recovery ends, for as long as replay advances or the startup process works. No
+   * other node would be ready sooner.
    */
-  private EffectOutcome awaitEndOfRecovery(SuperuserSession session, Deadline deadline)
+  private EffectOutcome awaitEndOfRecovery(Postmaster postmaster, Deadline deadline)
       throws SQLException, IOException {
+    SuperuserSession session = instance.session();
     ServerStateLock turn = instance.turn();
-    Optional<Postmaster> postmaster = instance.postmaster();
-    Deadline end = deadline;
+    Deadline end = turn.deadline(standstill);
+    Deadline nextSample = Deadline.in(BETWEEN_SAMPLES);
     Lsn replayed = Lsn.ZERO;
+    long ticks = 0;
     while (!turn.await(end.orIn(NUDGE), INTERVAL, () -> !isInRecovery(session))) {
-      if (deadline.isGivenUp()) {
-        // Otherwise the server would complete the promotion, although its order is no longer valid.
-        EffectOutcome _ =
-            new Stopping(instance).run(Deadline.in(instance.config().times().effect()));
-        instance.directory().putStandbySignal();
-        return EffectOutcome.failed("a newer order cancelled the promotion");
-      }
-      ServerState state = instance.state();
-      if (state.replayed().isAfter(replayed)) {
-        replayed = state.replayed();
-        end = turn.deadline(instance.config().times().promote());
-      } else if (state.heldUp().filter(ReplayBlockReason.IN_CONFLICT::equals).isPresent()) {
-        BlockedReplay.endReaders(session); // a promotion ends only pauses and delays by itself
-      }
       if (end.hasPassed()) {
+        standstill = deadline.isGivenUp() ? standstill : standstill.multipliedBy(2);
         return EffectOutcome.failed(
             "the promotion did not end, and replay made no progress; see "
                 + instance.config().serverLog());
       }
+      ServerState state = instance.state();
+      if (state.replayed().isAfter(replayed)) {
+        replayed = state.replayed();
+        end = turn.deadline(standstill);
+      } else if (state.heldUp().filter(ReplayBlockReason.IN_CONFLICT::equals).isPresent()) {
+        BlockedReplay.endReaders(session); // a promotion ends only pauses and delays by itself
+      }
       // A reload makes every process of the server read its files, so it is not sent in vain.
       if (state.parkedAt().isPresent() || state.heldUp().isPresent()) {
-        postmaster.ifPresent(p -> p.signal(Libc.SIGHUP));
+        postmaster.signal(Libc.SIGHUP);
+      } else if (nextSample.hasPassed()) {
+        long used = postmaster.startupTicks();
+        end = used > ticks ? turn.deadline(standstill) : end;
+        ticks = used;
+        nextSample = Deadline.in(BETWEEN_SAMPLES);
       }
     }
     return EffectOutcome.DONE;
@@ -192,13 +216,39 @@ final class Promoting {
     return session.one("select pg_is_in_recovery()", row -> row.getBoolean(1));
   }
 
+  /** Reads the server's state, however long the server takes to answer. */
+  ServerState state() throws SQLException, IOException {
+    return patiently(instance::state);
+  }
+
+  /**
+   * Repeats a step whose session was lost or too slow, while the same postmaster lives and the
+   * order stands. The agent reports between the attempts.
+   */
+  private <T> T patiently(ServerStateLock.Alone<T> step) throws SQLException, IOException {
+    Optional<Postmaster> postmaster = instance.postmaster();
+    while (true) {
+      try {
+        return step.run();
+      } catch (SQLException e) {
+        Deadline pause = instance.turn().deadline(NUDGE);
+        boolean _ = instance.turn().await(pause, NUDGE, () -> false);
+        if (!SuperuserSession.isLost(e)
+            || pause.isGivenUp()
+            || postmaster.filter(Postmaster::lives).isEmpty()) {
+          throw e;
+        }
+      }
+    }
+  }
+
   /**
    * Checks that the server is on the ordered timeline. Otherwise stops it, because commits on
    * another timeline must not count.
    */
   EffectOutcome settle(Timeline ordered) throws SQLException, IOException {
     instance.directory().putStandbySignal();
-    ServerState state = instance.state();
+    ServerState state = state();
     if (isOn(ordered, state)) {
       return EffectOutcome.DONE;
     }

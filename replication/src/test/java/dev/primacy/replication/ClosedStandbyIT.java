@@ -19,6 +19,7 @@ import dev.primacy.postgres.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -156,16 +157,14 @@ class ClosedStandbyIT {
         });
   }
 
-  /** Starts it as often as an agent would: remains of the killed server may prevent it at first. */
+  /** Looks at it during the start, as an agent does. Only a look finds that it lets nobody in. */
   private static void restart(TestServer standby) throws IOException {
     standby.kill();
-    TestCluster.await()
-        .until(() -> {
-          if (standby.facts().server() instanceof Down) {
-            standby.refuses(new StartDetached());
-          }
-          return standby.facts().server() instanceof Unresponsive;
-        });
+    TestCluster.await().until(() -> standby.facts().server().equals(new Down(false)));
+    var start =
+        CompletableFuture.runAsync(
+            () -> standby.does(new StartDetached()), Thread::startVirtualThread);
     TestCluster.await().until(() -> standby.facts().server() instanceof Standby);
+    start.join();
   }
 }

@@ -102,7 +102,7 @@ final class DivergedServers implements AutoCloseable {
 
   private static LocalServerSettings.Times hurry(LocalServerSettings.Times t) {
     return new LocalServerSettings.Times(
-        t.look(), t.effect(), t.immediate(), t.promote(), t.bootstrap(), TestServer.PATIENCE);
+        t.look(), t.effect(), t.immediate(), t.patience(), t.bootstrap(), TestServer.PATIENCE);
   }
 
   Path quarantine() throws IOException {

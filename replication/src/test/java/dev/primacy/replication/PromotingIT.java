@@ -285,6 +285,54 @@ class PromotingIT {
   }
 
   @Test
+  void theAgentReportsWhileTheWholeServerStallsAndThenThePromotionEnds() throws Exception {
+    b.does(new Detach());
+    Promote order = promotion(NINTH);
+    holdUpReplay(b, Libc.SIGSTOP);
+    Future<Boolean> promoted = THREADS.submit(() -> b.local.perform(order));
+    TestCluster.await().until(() -> Files.exists(b.config.dataDir().resolve("promote")));
+
+    b.signalAll(Libc.SIGSTOP);
+    try {
+      TestCluster.await()
+          .during(Duration.ofSeconds(3))
+          .until(() ->
+              b.facts().server() instanceof ObservedServer.Unresponsive && !promoted.isDone());
+    } finally {
+      b.signalAll(Libc.SIGCONT);
+    }
+
+    assertThat(promoted.get()).isTrue();
+    assertThat(b.primary().hasLoaded(order.number())).isTrue();
+  }
+
+  @Test
+  void aPromotionOutlastsTheLossOfItsSession() throws Exception {
+    b.does(new Detach());
+    holdUpReplay(b, Libc.SIGSTOP);
+    Future<Boolean> promoted = THREADS.submit(() -> b.local.perform(promotion(NINTH)));
+    TestCluster.await().until(() -> Files.exists(b.config.dataDir().resolve("promote")));
+
+    b.sql(
+        "select count(pg_terminate_backend(pid)) from pg_stat_activity"
+            + " where application_name = 'primacy' and pid <> pg_backend_pid()");
+    holdUpReplay(b, Libc.SIGCONT);
+
+    assertThat(promoted.get()).isTrue();
+  }
+
+  @Test
+  void aServerWithSlowLoginsIsSeenAndIsPromoted() throws Exception {
+    b.does(new Stop());
+    b.parameter("pre_auth_delay", "1");
+
+    b.does(new StartDetached());
+    TestCluster.await()
+        .until(() -> b.facts().server() instanceof ObservedServer.Standby s && s.settled());
+    b.does(promotion(NINTH));
+  }
+
+  @Test
   void aPromotionThatIsGivenUpNeverHappensLater() throws Exception {
     b.does(new Detach());
     holdUpReplay(b, Libc.SIGSTOP);
