@@ -82,11 +82,14 @@ final class AgentLoopThread implements Runnable {
   }
 
   /**
-   * Adds an event, from any thread. A full inbox drops it. That is safe, because managers repeat
-   * orders and the loop reads the server's state regularly.
+   * Adds an event, from any thread. Events without content wait only once, so that they never take
+   * the place of an order. If orders alone fill the inbox, more are dropped: managers repeat them.
+   * The results of the loop's own actions do not pass through the inbox.
    */
   void post(AgentEvent event) {
-    boolean _ = inbox.offer(event);
+    if (event instanceof AgentEvent.OrderReceived || !inbox.contains(event)) {
+      boolean _ = inbox.offer(event);
+    }
   }
 
   void stop() {

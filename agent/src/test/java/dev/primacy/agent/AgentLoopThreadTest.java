@@ -66,6 +66,7 @@ final class AgentLoopThreadTest {
   private final SlowServer server = new SlowServer(STANDBY);
   private final CompletableFuture<Throwable> end = new CompletableFuture<>();
   private final AtomicInteger turns = new AtomicInteger();
+  private volatile CompletableFuture<Boolean> stall = CompletableFuture.completedFuture(true);
   private AgentLoopThread loop;
   private AgentStateFile promises;
   private LeaseWatchdog leases;
@@ -87,7 +88,10 @@ final class AgentLoopThreadTest {
             leases,
             reports::add,
             () -> end.complete(new AssertionError("its state file was replaced")),
-            turns::incrementAndGet);
+            () -> {
+              turns.incrementAndGet();
+              stall.join();
+            });
     control = Thread.ofPlatform().uncaughtExceptionHandler((_, e) -> end.complete(e)).start(loop);
     order(new OrderStamp(new Epoch(2), 1, 30), new Goal.Detached());
     order(new OrderStamp(new Epoch(2), 1, 40), LEAD);
@@ -123,6 +127,18 @@ final class AgentLoopThreadTest {
     awaitReport(r -> r.promised().equals(new Epoch(3)));
     assertThat(promises.load().accepted().epoch()).isEqualTo(new Epoch(3));
     assertThat(server.begun()).singleElement().isInstanceOf(Promote.class);
+  }
+
+  @Test
+  void anOrderIsKeptHoweverOftenManagersWereHeardDuringAStall() throws Exception {
+    awaitReport(r -> !server.begun().isEmpty());
+    stall = new CompletableFuture<>();
+    for (int i = 0; i < 100_000; i++) {
+      loop.post(new AgentEvent.ManagerHeard());
+    }
+    order(new OrderStamp(new Epoch(3), 1, 50), new Goal.Detached());
+    stall.complete(true);
+    awaitReport(r -> r.promised().equals(new Epoch(3)));
   }
 
   /** A bug in a long effect may throw an error that no exception handler catches. */

@@ -37,7 +37,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ControlLoop implements Runnable, LogListener<AllClusters> {
 
-  private static final int INBOX = 65_536;
+  private static final int OBSERVATIONS = 65_536;
+  // The second half is reserved for inputs that nobody repeats.
+  private static final int INBOX = 2 * OBSERVATIONS;
   private static final long TICK_NANOS = 100_000_000L;
   private static final long LONGEST_REST_NANOS = 500_000_000L;
 
@@ -105,11 +107,18 @@ final class ControlLoop implements Runnable, LogListener<AllClusters> {
   }
 
   /**
-   * Takes an input from any thread. If the queue is full the input is dropped, because observations
-   * are repeated.
+   * Takes an input from any thread. Under overload, observations are dropped, because they are
+   * repeated. No other input is ever dropped: a controller might wait for it for ever.
    */
   void post(ClusterId cluster, ControllerInput input) {
-    boolean _ = inbox.offer(new Event.ToCluster(cluster, input));
+    boolean isRepeated =
+        input instanceof ControllerInput.Reported
+            || input instanceof ControllerInput.Probed
+            || input instanceof ControllerInput.Asked
+            || input instanceof ControllerInput.Tick;
+    if (!isRepeated || inbox.size() < OBSERVATIONS) {
+      mustPost(new Event.ToCluster(cluster, input));
+    }
   }
 
   @Override
@@ -166,7 +175,10 @@ final class ControlLoop implements Runnable, LogListener<AllClusters> {
 
   private void take(@Nullable Event first) {
     SortedSet<ClusterId> touched = new TreeSet<>();
-    for (Event event = first; event != null; event = inbox.poll()) {
+    // Later inputs wait for the next turn. Otherwise a steady flow would keep all results
+    // unpublished.
+    int waiting = inbox.size();
+    for (Event event = first; event != null; event = waiting-- > 0 ? inbox.poll() : null) {
       switch (event) {
         case Event.ToCluster(var cluster, var input) -> on(cluster, input, touched);
         case Event.Applied(var states) -> applied(states, touched);

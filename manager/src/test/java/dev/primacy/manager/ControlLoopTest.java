@@ -4,6 +4,7 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.AllClusters;
+import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Verdict;
 import dev.primacy.core.control.ControllerInput;
@@ -14,8 +15,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 final class ControlLoopTest {
@@ -29,6 +32,60 @@ final class ControlLoopTest {
           snapshot -> turns.add(snapshot.view().judgement().verdict()),
           _ -> {},
           () -> {});
+
+  @Test
+  void aFloodOfObservationsDisplacesNoInputThatComesOnlyOnce() throws Exception {
+    ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
+    ClusterState state = cluster.state();
+    loop.applied(new AllClusters(new TreeMap<>(Map.of(state.id(), state)), 1, List.of()), 1, 1);
+    ControllerInput report = new ControllerInput.Reported(cluster.sights().report("a"));
+    ClusterId other = new ClusterId("other");
+    for (int i = 0; i < 200_000; i++) {
+      loop.post(other, report);
+    }
+    loop.post(state.id(), new ControllerInput.LeadershipGained(1));
+    Thread thread = Thread.ofPlatform().start(loop);
+    try {
+      assertThat(turns.poll(30, TimeUnit.SECONDS)).isNotNull();
+    } finally {
+      loop.stop();
+      thread.join();
+    }
+    assertThat(loop.snapshots().firstEntry().getValue().waiting()).as("it decides").isPresent();
+  }
+
+  @Test
+  void publishesAlthoughTheQueueNeverEmpties() throws Exception {
+    ClusterState state = aCluster().withPrimary("a").withStandby("b").state();
+    CompletableFuture<ControlLoop> busy = new CompletableFuture<>();
+    AtomicInteger toCome = new AtomicInteger(1000);
+    CompletableFuture<Integer> toComeWhenPublished = new CompletableFuture<>();
+    // Each such input causes an output, and each output the next input.
+    ControlLoop.Effects echo =
+        (_, _) -> {
+          if (toCome.decrementAndGet() > 0) {
+            busy.join().leads(1);
+          }
+        };
+    busy.complete(
+        new ControlLoop(
+            () -> 3,
+            new TreeMap<>(),
+            echo,
+            _ -> toComeWhenPublished.complete(toCome.get()),
+            _ -> {},
+            () -> {}));
+    busy.join()
+        .applied(new AllClusters(new TreeMap<>(Map.of(state.id(), state)), 1, List.of()), 1, 1);
+    busy.join().leads(1);
+    Thread thread = Thread.ofPlatform().start(busy.join());
+    try {
+      assertThat(toComeWhenPublished.get(30, TimeUnit.SECONDS)).isPositive();
+    } finally {
+      busy.join().stop();
+      thread.join();
+    }
+  }
 
   @Test
   void leavesAHealthyClusterAloneUntilItsPrimaryIsOverdue() throws InterruptedException {
