@@ -2,6 +2,7 @@ package dev.primacy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -119,6 +121,41 @@ class DataSourceIT {
           return cluster.primary().equals(next);
         });
     assertThat(lost.outcome(RealCluster.SOON)).isEqualTo(CommitOutcome.COMMITTED);
+  }
+
+  @Test
+  void noSettingHidesThatTheWaitOfACommitWasCancelled() throws Exception {
+    NodePostgres server = cluster.server(cluster.primary());
+    String hide =
+        "insert into orders values (null) returning set_config('client_min_messages', 'error', %s)";
+    source.setOptions("-c client_min_messages=error");
+    source.setTrackCommits(false);
+    List<ThrowingConsumer<Connection>> commits =
+        List.of(
+            client -> select(client, "insert into orders values (1) returning id"),
+            client -> {
+              client.setAutoCommit(false);
+              select(client, hide.formatted(true));
+              client.commit();
+            },
+            client -> {
+              client.setAutoCommit(false);
+              select(client, hide.formatted(false));
+              client.setAutoCommit(true);
+            });
+    for (ThrowingConsumer<Connection> commit : commits) {
+      try (Connection client = source.getConnection();
+          FrozenProcesses _ = FrozenProcesses.of(server.processes("walsender"))) {
+        String cancel =
+            "select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'SyncRep' and pid = "
+                + select(client, "select pg_backend_pid()");
+        FutureTask<Throwable> failure =
+            new FutureTask<>(() -> catchThrowable(() -> commit.acceptThrows(client)));
+        Thread.startVirtualThread(failure);
+        await().until(() -> server.sql(cancel).equals("t"));
+        assertThat(failure.get(1, TimeUnit.MINUTES)).isInstanceOf(UnansweredCommitException.class);
+      }
+    }
   }
 
   @Test

@@ -96,6 +96,14 @@ final class ClusterConnections implements AutoCloseable {
         last);
   }
 
+  /** Adds settings to a login. They win over those of the server, the database and the role. */
+  static Properties withOptions(Properties login, String options) {
+    Properties copy = (Properties) login.clone();
+    PGProperty.OPTIONS.set(
+        copy, (login.getProperty(PGProperty.OPTIONS.getName(), "") + " " + options).strip());
+    return copy;
+  }
+
   private boolean isNewest(Optional<KnownTopology> known) {
     return known
         .map(KnownTopology::topology)

@@ -7,11 +7,14 @@ import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
+import java.sql.Statement;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.core.TransactionState;
+import org.postgresql.jdbc.PgConnection;
 import org.postgresql.util.PSQLWarning;
 
 /** The connection that an application gets. It passes nearly all calls on to the driver's. */
@@ -39,6 +42,16 @@ record ConnectionProxy(
         commit();
         yield null;
       }
+      case "setAutoCommit" -> {
+        if ((boolean) arguments[0] && !connection.jdbc().getAutoCommit()) {
+          commit(); // the driver would commit without a look at the warnings
+        }
+        yield passOn(method, arguments);
+      }
+      case "createStatement", "prepareStatement", "prepareCall" ->
+          new StatementProxy(
+                  (Statement) Objects.requireNonNull(passOn(method, arguments)), (Connection) proxy)
+              .create(method.getReturnType());
       case "close", "abort" -> {
         cluster.forget(connection);
         yield passOn(method, arguments);
@@ -58,13 +71,18 @@ record ConnectionProxy(
   private void commit() throws SQLException {
     Connection jdbc = connection.jdbc();
     boolean isOpen =
-        jdbc.unwrap(BaseConnection.class).getTransactionState() == TransactionState.OPEN;
+        !jdbc.isClosed()
+            && !jdbc.getAutoCommit()
+            && jdbc.unwrap(BaseConnection.class).getTransactionState() == TransactionState.OPEN;
     Optional<TransactionIdentity> transaction =
         tracksCommits && isOpen ? TransactionIdentity.of(jdbc) : Optional.empty();
     jdbc.clearWarnings();
     try {
-      jdbc.commit();
-      failIfWaitWasCancelled(jdbc.getWarnings());
+      if (isOpen) {
+        commitWithWarnings(jdbc);
+      } else {
+        jdbc.commit();
+      }
     } catch (SQLException e) {
       if (!jdbc.isClosed() && !ClusterConnections.isTemporary(e)) {
         throw e; // the server has refused it
@@ -78,8 +96,21 @@ record ConnectionProxy(
     }
   }
 
+  /** The application may have switched warnings off. Both statements share one round trip. */
+  private static void commitWithWarnings(Connection jdbc) throws SQLException {
+    try (Statement statement = jdbc.createStatement()) {
+      statement.setQueryTimeout(0);
+      statement.execute("SET LOCAL client_min_messages = notice;COMMIT");
+      SQLWarning warnings = statement.getWarnings();
+      if (warnings != null) {
+        jdbc.unwrap(PgConnection.class).addWarning(warnings);
+      }
+      failIfWaitWasCancelled(warnings);
+    }
+  }
+
   /** PostgreSQL calls such a commit successful, although no standby may have it. */
-  private static void failIfWaitWasCancelled(@Nullable SQLWarning first) throws SQLException {
+  static void failIfWaitWasCancelled(@Nullable SQLWarning first) throws SQLException {
     for (SQLWarning warning = first; warning != null; warning = warning.getNextWarning()) {
       if (warning instanceof PSQLWarning told
           && "SyncRepWaitForLSN".equals(told.getServerErrorMessage().getRoutine())) {

@@ -105,7 +105,9 @@ public final class PrimacyDataSource extends PGSimpleDataSource implements AutoC
     PGProperty.PG_DBNAME.set(login, getDatabaseName());
     PGProperty.USER.set(login, user);
     PGProperty.PASSWORD.set(login, password);
-    return login;
+    // A warning is the only sign of a cancelled wait for the standbys. This is PostgreSQL's
+    // default.
+    return ClusterConnections.withOptions(login, "-c client_min_messages=notice");
   }
 
   private synchronized ClusterConnections started() throws SQLException {

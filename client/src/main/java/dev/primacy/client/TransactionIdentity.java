@@ -18,22 +18,32 @@ import java.util.concurrent.locks.LockSupport;
  * @param lsn a WAL position after the transaction's changes, and not after its commit record
  */
 record TransactionIdentity(long id, long timeline, long lsn) {
-  private static final String TIMELINE =
-      "('x' || left(pg_walfile_name(pg_current_wal_insert_lsn()), 8))::bit(32)::bigint";
+  // The application's session may have any search_path, so these use no operator and no short name.
+  private static final String WAL_FILE =
+      "pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_insert_lsn())";
+  private static final String IDENTITY =
+      "select pg_catalog.pg_current_xact_id_if_assigned(), "
+          + WAL_FILE
+          + ", pg_catalog.pg_wal_lsn_diff(pg_catalog.pg_current_wal_insert_lsn(), '0/0')";
+  private static final String INQUIRY_OPTIONS =
+      "-c synchronous_commit=on -c client_min_messages=warning"
+          + " -c statement_timeout=0 -c lock_timeout=0 -c default_transaction_read_only=off";
 
   /** Identifies the open transaction; empty if it has written nothing. */
   static Optional<TransactionIdentity> of(Connection jdbc) throws SQLException {
-    try (PreparedStatement select =
-            jdbc.prepareStatement(
-                "select pg_current_xact_id_if_assigned()::text::bigint, "
-                    + TIMELINE
-                    + ", pg_current_wal_insert_lsn() - '0/0'");
+    try (PreparedStatement select = jdbc.prepareStatement(IDENTITY);
         ResultSet row = select.executeQuery()) {
       row.next();
       return row.getLong(1) == 0
           ? Optional.empty()
-          : Optional.of(new TransactionIdentity(row.getLong(1), row.getLong(2), row.getLong(3)));
+          : Optional.of(
+              new TransactionIdentity(
+                  row.getLong(1), timelineOf(row.getString(2)), row.getLong(3)));
     }
+  }
+
+  private static long timelineOf(String walFile) {
+    return Long.parseLong(walFile.substring(0, 8), 16);
   }
 
   CommitOutcome outcome(ClusterConnections cluster, Properties login, Duration limit)
@@ -42,7 +52,10 @@ record TransactionIdentity(long id, long timeline, long lsn) {
     for (long left = limit.toNanos(); left > 0; left = deadline - System.nanoTime()) {
       try {
         RoutedConnection primary =
-            cluster.open(ServerChoice.PRIMARY, login, Duration.ofNanos(left));
+            cluster.open(
+                ServerChoice.PRIMARY,
+                ClusterConnections.withOptions(login, INQUIRY_OPTIONS),
+                Duration.ofNanos(left));
         try (Connection jdbc = primary.jdbc();
             Statement statement = jdbc.createStatement()) {
           long millis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
@@ -67,7 +80,7 @@ record TransactionIdentity(long id, long timeline, long lsn) {
 
   private CommitOutcome ask(Statement statement, Topology.Primary primary) throws SQLException {
     // A primary never starts again on its timeline, so an ID is unique there.
-    if (Long.parseLong(select(statement, TIMELINE)) != timeline) {
+    if (timelineOf(select(statement, WAL_FILE)) != timeline) {
       Optional<Topology.TimelineEnd> end =
           primary.timelineEnds().stream().filter(ended -> ended.timeline() == timeline).findAny();
       if (end.isEmpty()) {
@@ -77,7 +90,7 @@ record TransactionIdentity(long id, long timeline, long lsn) {
         return CommitOutcome.NOT_COMMITTED;
       }
     }
-    return switch (select(statement, "pg_xact_status('" + id + "')")) {
+    return switch (select(statement, "pg_catalog.pg_xact_status('" + id + "')")) {
       case "committed" -> CommitOutcome.COMMITTED;
       case "aborted" -> CommitOutcome.NOT_COMMITTED;
       default -> CommitOutcome.UNKNOWN;
@@ -89,10 +102,7 @@ record TransactionIdentity(long id, long timeline, long lsn) {
    * wait, PostgreSQL calls it committed although no standby may have it.
    */
   private static boolean isAcknowledged(Statement statement) throws SQLException {
-    statement.execute(
-        "select set_config('synchronous_commit', 'on', true),"
-            + " set_config('client_min_messages', 'warning', false),"
-            + " pg_logical_emit_message(true, 'primacy', '')");
+    statement.execute("select pg_catalog.pg_logical_emit_message(true, 'primacy', '')");
     return statement.getWarnings() == null; // a cancelled wait succeeds with a warning
   }
 
