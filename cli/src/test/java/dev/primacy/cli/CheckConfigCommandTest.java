@@ -28,6 +28,13 @@ final class CheckConfigCommandTest extends CommandFixture {
   }
 
   @Test
+  void namesTheLineThatWouldStartAnotherDatabase() throws IOException {
+    Path file = Files.writeString(home.resolve("postgresql.conf"), "\ndata_directory = '/other'\n");
+    assertThat(check(example() + "    config_file: " + file + "\n")).isEqualTo(78);
+    assertThat(err()).contains(file + ":2 sets data_directory");
+  }
+
+  @Test
   void refusesAFileWithoutAnyProcess() throws IOException {
     assertThat(check("tls: /etc/primacy/tls\n")).isEqualTo(78);
     assertThat(err()).contains("add a section manager or agent");

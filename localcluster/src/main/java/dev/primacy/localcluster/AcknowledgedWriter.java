@@ -324,6 +324,13 @@ public final class AcknowledgedWriter implements AutoCloseable {
     properties.setProperty("socketTimeout", seconds);
     properties.setProperty("tcpKeepAlive", "true");
     properties.setProperty("ApplicationName", NAME);
+    // No setting of the server, the database or the role may change what counts as acknowledged.
+    properties.setProperty(
+        "options",
+        "-c client_min_messages=warning -c synchronous_commit=on -c role=none"
+            + " -c search_path=public -c statement_timeout=0 -c lock_timeout=0"
+            + " -c default_transaction_read_only=off"
+            + " -c default_transaction_isolation=read\\ committed");
     String hosts = addresses.stream().map(Object::toString).collect(Collectors.joining(","));
     return DriverManager.getConnection(
         "jdbc:postgresql://" + hosts + "/" + target.database(), properties);

@@ -22,7 +22,6 @@ public final class AcknowledgedCommitProbe implements AutoCloseable {
 
   private static final String COMMIT =
       "select set_config('synchronous_commit', 'on', true),"
-          + " set_config('client_min_messages', 'warning', false),"
           + " pg_logical_emit_message(true, 'primacy', '')";
 
   private final LocalServerSettings config;

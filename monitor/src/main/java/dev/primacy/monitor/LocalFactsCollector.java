@@ -304,7 +304,7 @@ public final class LocalFactsCollector implements AutoCloseable {
   }
 
   private Epoch replayedMarker(Lsn replayed) throws IOException {
-    if (!replayed.equals(markerReadAt)) {
+    if (!replayed.equals(markerReadAt) || marker.isUnread()) {
       markerReadAt = replayed;
       return marker.readReplayed();
     }

@@ -19,7 +19,7 @@ public record AutoConf(List<String> lines) {
 
   private static final Pattern ASSIGNMENT =
       Pattern.compile(
-          "\\s*([A-Za-z_][A-Za-z0-9_$.]*)\\s*(?:=\\s*|\\s)\\s*('(?:[^'\\\\]|\\\\.|'')*'|[^\\s#']+).*");
+          "\\s*([A-Za-z_][A-Za-z0-9_$.]*)\\s*(?:=\\s*|\\s|(?='))\\s*('(?:[^'\\\\]++|\\\\.|'')*+'|[^\\s#']+).*");
 
   public AutoConf {
     lines = List.copyOf(lines);

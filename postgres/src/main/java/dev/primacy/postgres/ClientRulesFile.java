@@ -25,7 +25,10 @@ public final class ClientRulesFile {
     Path file = config.hbaFile();
     String before = DurableFiles.read(file).orElse("");
     String wanted = new HostOwnedFiles(config).clientRules().in(before);
-    if (wanted.equals(refused)) {
+    // A reload may make a refused rule valid: hostssl needs ssl = on.
+    String attempt =
+        session.one("select pg_conf_load_time()::text", row -> row.getString(1)) + wanted;
+    if (attempt.equals(refused)) {
       return false;
     }
     refused = "";
@@ -37,7 +40,7 @@ public final class ClientRulesFile {
       throw e;
     }
     if (changed && !errors.isEmpty()) {
-      refused = wanted;
+      refused = attempt;
       DurableFiles.ensure(file, before);
     }
     return changed && errors.isEmpty();

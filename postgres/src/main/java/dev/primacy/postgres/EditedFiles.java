@@ -15,17 +15,20 @@ public record EditedFiles(
   public static final EditedFiles NONE =
       new EditedFiles(Optional.empty(), Optional.empty(), Optional.empty());
 
-  /** Reads the files of the present data directory. */
-  public static EditedFiles of(LocalServerSettings config) throws IOException {
+  /** Reads the files from a {@link HostFileBackup}. */
+  static EditedFiles of(LocalServerSettings config, Path backup) throws IOException {
     return new EditedFiles(
-        inside(config, config.configFile()),
-        inside(config, config.hbaFile()),
-        inside(config, config.directory().autoConfFile()));
+        inside(config, backup, config.configFile()),
+        inside(config, backup, config.hbaFile()),
+        inside(config, backup, config.directory().autoConfFile()));
   }
 
   /** A file outside the data directory is not replaced, so it need not be kept. */
-  private static Optional<String> inside(LocalServerSettings config, Path file) throws IOException {
-    return file.startsWith(config.dataDir()) ? DurableFiles.read(file) : Optional.empty();
+  private static Optional<String> inside(LocalServerSettings config, Path backup, Path file)
+      throws IOException {
+    return file.startsWith(config.dataDir())
+        ? DurableFiles.read(backup.resolve(config.dataDir().relativize(file)))
+        : Optional.empty();
   }
 
   /**

@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +14,10 @@ import org.jspecify.annotations.Nullable;
  * Writes and reads epoch markers: each new primary commits one row to the table {@code
  * primacy.epoch}, under the loaded durability rule. This happens in the background, because
  * PostgreSQL has no time limit for a commit that waits for a standby.
+ *
+ * <p>If the table is missing or not {@linkplain OwnDatabase trusted}, the commit holds a WAL
+ * message instead. So writes resume all the same. Standbys then show no marker until the table is
+ * back.
  */
 public final class EpochMarkerTable implements AutoCloseable {
 
@@ -31,12 +34,14 @@ public final class EpochMarkerTable implements AutoCloseable {
 
   private static final String WRITE =
       """
-      insert into primacy.epoch (epoch, node, decision, timeline) values (?, ?, ?,
-        ('x' || substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8))::bit(32)::int)
+      insert into primacy.epoch (epoch, node, decision, timeline, at) values (?, ?, ?,
+        ('x' || substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8))::bit(32)::int, now())
       on conflict (epoch) do update
         set node = excluded.node, decision = excluded.decision, timeline = excluded.timeline, at = now()
       """;
 
+  private static final String HAS_TABLE =
+      "select current_database() = 'primacy' and to_regclass('primacy.epoch') is not null";
   private static final Duration RETRY = Duration.ofSeconds(1);
 
   private final LocalInstance instance;
@@ -77,12 +82,22 @@ public final class EpochMarkerTable implements AutoCloseable {
       }
       before.session.close();
     }
-    LocalServerSettings config = instance.config();
-    SuperuserSession session = SuperuserSession.open(config, DATABASE, config.times().effect());
-    Attempt attempt = new Attempt(life, order.epoch(), session);
+    Attempt attempt = new Attempt(life, order.epoch(), open(instance.config()));
     latest.set(attempt);
     Thread.ofVirtual().name("marker-" + order.epoch()).start(() -> write(attempt, order));
     return EffectOutcome.DONE;
+  }
+
+  /** Opens a session in the table's database or, if that is missing or closed, in another one. */
+  public static SuperuserSession open(LocalServerSettings config) throws SQLException {
+    try {
+      return SuperuserSession.open(config, DATABASE, config.times().effect());
+    } catch (SQLException e) {
+      if (!SuperuserSession.lacksDatabase(e)) {
+        throw e;
+      }
+      return SuperuserSession.open(config, config.times().effect());
+    }
   }
 
   private void write(Attempt attempt, WriteMarker order) {
@@ -90,16 +105,17 @@ public final class EpochMarkerTable implements AutoCloseable {
       attempt.session.answerAnyTime();
       Connection connection = attempt.session.connection();
       connection.setAutoCommit(false);
-      try (Statement statement = connection.createStatement()) {
-        // Both may have been changed for the role, the database or the server.
-        statement.execute("set transaction read write");
-        statement.execute("set local synchronous_commit = on");
-      }
-      try (PreparedStatement insert = connection.prepareStatement(WRITE)) {
-        insert.setLong(1, order.epoch().number());
-        insert.setString(2, order.node().name());
-        insert.setLong(3, order.decision());
-        insert.executeUpdate();
+      attempt.session.execute("set local synchronous_commit = on");
+      if (attempt.session.one(HAS_TABLE, row -> row.getBoolean(1))
+          && OwnDatabase.distrust(connection).isEmpty()) {
+        try (PreparedStatement insert = connection.prepareStatement(WRITE)) {
+          insert.setLong(1, order.epoch().number());
+          insert.setString(2, order.node().name());
+          insert.setLong(3, order.decision());
+          insert.executeUpdate();
+        }
+      } else {
+        attempt.session.execute("select pg_logical_emit_message(true, 'primacy', '')");
       }
       connection.clearWarnings();
       connection.commit();
@@ -136,12 +152,23 @@ public final class EpochMarkerTable implements AutoCloseable {
       return replayed;
     }
     try {
-      replayed = instance.markerSession().one(NEWEST, row -> new Epoch(row.getLong(1)));
-      notBefore = null;
+      SuperuserSession session = instance.markerSession();
+      if (OwnDatabase.distrust(session.connection()).isEmpty()) {
+        replayed = session.one(NEWEST, row -> new Epoch(row.getLong(1)));
+        notBefore = null;
+      } else {
+        session.close(); // another database may get this name
+        notBefore = Deadline.in(RETRY);
+      }
     } catch (SQLException e) {
       notBefore = Deadline.in(RETRY);
     }
     return replayed;
+  }
+
+  /** Returns whether the last attempt to read the marker had no result. */
+  public boolean isUnread() {
+    return notBefore != null;
   }
 
   public Epoch lastReplayed() {

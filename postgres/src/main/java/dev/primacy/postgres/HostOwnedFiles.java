@@ -144,11 +144,8 @@ public final class HostOwnedFiles {
     return settings;
   }
 
-  /**
-   * Returns the settings without which the agent or the other nodes could not reach the server. No
-   * other file may override them.
-   */
-  public SortedMap<String, String> needed() {
+  /** Returns the settings without which the agent or the other nodes could not reach the server. */
+  private SortedMap<String, String> needed() {
     SortedMap<String, String> settings = new TreeMap<>();
     settings.put("listen_addresses", config.listen().host());
     settings.put("port", Integer.toString(config.listen().port()));
@@ -159,14 +156,6 @@ public final class HostOwnedFiles {
       settings.put("hba_file", config.hbaFile().toString());
     }
     return settings;
-  }
-
-  /**
-   * Returns whether a setting made by hand must not stay. The server could not start with it, or
-   * could not be reached.
-   */
-  public boolean isHarmful(String name, String value) {
-    return name.equals("wal_level") ? value.equals("minimal") : needed().containsKey(name);
   }
 
   /** Returns Primacy's part of {@code pg_hba.conf}. */

@@ -8,6 +8,8 @@ import java.net.SocketAddress;
 import java.net.SocketTimeoutException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.CancelledKeyException;
+import java.nio.channels.ClosedSelectorException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
@@ -90,9 +92,14 @@ final class LocalSocket extends Socket {
   }
 
   private void await(int operation) throws IOException {
-    Objects.requireNonNull(channel.keyFor(selector)).interestOps(operation);
-    int ready = selector.select(timeoutMillis);
-    selector.selectedKeys().clear();
+    int ready;
+    try {
+      channel.register(selector, operation);
+      ready = selector.select(timeoutMillis);
+      selector.selectedKeys().clear();
+    } catch (ClosedSelectorException | CancelledKeyException e) {
+      throw new IOException("socket closed", e); // by another thread
+    }
     if (!channel.isOpen() || Thread.currentThread().isInterrupted()) {
       throw new IOException("socket closed");
     }

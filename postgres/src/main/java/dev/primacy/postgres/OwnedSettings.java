@@ -24,6 +24,7 @@ public final class OwnedSettings {
   private static final String FULL_PAGES = "full_page_writes";
 
   private static final Duration INTERVAL = Duration.ofMillis(1);
+  private static final String ALTER_SYSTEM_IS_OFF = "0A000"; // see allow_alter_system
   private static final int FIRST_WITH_SYNCFS = 14;
 
   private static final int LAST_WITH_TRIGGER_FILE = 15;
@@ -129,9 +130,17 @@ public final class OwnedSettings {
     boolean changed = false;
     for (Map.Entry<String, String> setting : wanted.entrySet()) {
       if (file.value(setting.getKey()).filter(setting.getValue()::equals).isEmpty()) {
-        session.execute(
-            "alter system set %s = %s"
-                .formatted(setting.getKey(), SqlText.literal(setting.getValue())));
+        try {
+          session.execute(
+              "alter system set %s = %s"
+                  .formatted(setting.getKey(), SqlText.literal(setting.getValue())));
+        } catch (SQLException e) {
+          if (!ALTER_SYSTEM_IS_OFF.equals(e.getSQLState())) {
+            throw e;
+          }
+          write(wanted); // no other session can change the file either
+          return true;
+        }
         changed = true;
       }
     }

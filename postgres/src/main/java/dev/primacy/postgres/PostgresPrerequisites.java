@@ -71,6 +71,7 @@ public final class PostgresPrerequisites {
     secret(config.replication().passwordFile());
     config.roles().forEach(role -> secret(role.passwordFile()));
     socket();
+    missing.addAll(ConfigurationFiles.otherDataDirectories(config));
     if (hasData()) {
       version();
     } else {
@@ -148,7 +149,7 @@ public final class PostgresPrerequisites {
         return;
       }
       int data = directory.majorVersion();
-      int programs = majorVersion();
+      int programs = majorVersion(config);
       if (data != programs) {
         missing.add(
             ("%s is of PostgreSQL %d, but the programs in %s are of %d; correct"
@@ -160,7 +161,7 @@ public final class PostgresPrerequisites {
     }
   }
 
-  private int majorVersion() throws IOException {
+  static int majorVersion(LocalServerSettings config) throws IOException {
     List<String> lines = new ArrayList<>();
     List<String> command = List.of(config.program("postgres").toString(), "--version");
     EffectOutcome said = new Program(command, Map.of(), lines::add).run(Deadline.in(PATIENCE));

@@ -86,7 +86,12 @@ public final class SettingsReview {
     running.forEach(review::compare);
     review.findOverridden();
     List<String> waiting = running.stream().filter(Running::pending).map(Running::name).toList();
-    written.stream().filter(line -> !waiting.contains(line.name())).forEach(review::findError);
+    // A removed setting that waits for a restart has a row without a name, which only its error
+    // names.
+    written.stream()
+        .filter(line -> !waiting.contains(line.name()))
+        .filter(line -> !line.error().orElse("").endsWith("without restarting the server"))
+        .forEach(review::findError);
     return new ServerSettings(review.findings, review.limits);
   }
 

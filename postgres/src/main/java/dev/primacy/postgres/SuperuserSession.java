@@ -1,5 +1,6 @@
 package dev.primacy.postgres;
 
+import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -28,14 +29,6 @@ public final class SuperuserSession implements AutoCloseable {
   }
 
   private static final Driver DRIVER = new Driver();
-
-  // The agent's own writes must not wait for a standby. The other settings win over what somebody
-  // has set for all roles: a standby answers no statement of a serializable transaction.
-  private static final String OPTIONS =
-      "-c synchronous_commit=local -c search_path=pg_catalog -c row_security=off"
-          + " -c default_transaction_isolation=read\\ committed"
-          + " -c default_transaction_read_only=off -c default_transaction_deferrable=off"
-          + " -c statement_timeout=0 -c lock_timeout=0";
 
   private static final String TEMPLATE = "template1";
 
@@ -116,7 +109,11 @@ public final class SuperuserSession implements AutoCloseable {
     properties.setProperty("gssEncMode", "disable");
     properties.setProperty("assumeMinServerVersion", "13"); // saves the login two round trips
     properties.setProperty("prepareThreshold", "1");
-    properties.setProperty("options", OPTIONS);
+    try {
+      properties.setProperty("options", SessionOptions.forSuperuser(config));
+    } catch (IOException e) {
+      throw new SQLException("the version of PostgreSQL is unknown: " + e, "08001", e);
+    }
     properties.putAll(more);
     Connection connection = DRIVER.connect("jdbc:postgresql://localhost/" + database, properties);
     if (connection == null) {

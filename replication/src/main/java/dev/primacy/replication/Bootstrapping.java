@@ -126,8 +126,8 @@ final class Bootstrapping {
     if (started instanceof EffectOutcome.Failed) {
       return started;
     }
+    createSchema(); // before any other role exists that could take its name
     createRoles();
-    createSchema();
     directory.putStandbySignal();
     directory.endBootstrap();
     return EffectOutcome.DONE;
@@ -135,8 +135,6 @@ final class Bootstrapping {
 
   private void createRoles() throws SQLException, IOException {
     LocalServerSettings config = instance.config();
-    createRole(
-        config.replication().user(), "login replication", config.replication().passwordFile());
     for (LocalServerSettings.Role role : config.roles()) {
       createRole(role.name(), role.attributes(), role.passwordFile());
       Optional<String> database = role.database();
@@ -155,11 +153,13 @@ final class Bootstrapping {
 
   private void createSchema() throws SQLException, IOException {
     LocalServerSettings config = instance.config();
+    createRole(
+        config.replication().user(), "login replication", config.replication().passwordFile());
     new CatalogObjects(instance.session())
         .createDatabase(EpochMarkerTable.DATABASE, config.admin().user());
     try (SuperuserSession session =
         SuperuserSession.open(config, EpochMarkerTable.DATABASE, config.times().effect())) {
-      new CatalogObjects(session).createSchema(config);
+      new CatalogObjects(session).createSchema(Optional.of(config.replication().user()));
     }
   }
 }

@@ -1,10 +1,12 @@
 package dev.primacy.replication;
 
 import dev.primacy.postgres.EpochMarkerTable;
-import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.SqlText;
 import dev.primacy.postgres.SuperuserSession;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import org.postgresql.PGConnection;
 
 /** Creates roles and databases, where they do not exist yet. */
@@ -27,11 +29,8 @@ record CatalogObjects(SuperuserSession session) {
         .alterUserPassword(role, password.toCharArray(), "scram-sha-256");
   }
 
-  /** Creates a database, or opens it again if it allows no connections. */
   void createDatabase(String name, String owner) throws SQLException {
-    if (exists("pg_database where datname", name)) {
-      session.execute("alter database " + SqlText.identifier(name) + " allow_connections true");
-    } else {
+    if (!exists("pg_database where datname", name)) {
       // Nobody can be connected to template0, which would make this fail.
       session.execute(
           "create database %s owner %s template template0"
@@ -39,14 +38,26 @@ record CatalogObjects(SuperuserSession session) {
     }
   }
 
-  /** Creates what Primacy keeps in its own database. The session must be in that database. */
-  void createSchema(LocalServerSettings config) throws SQLException {
-    session.execute("revoke all on database " + EpochMarkerTable.DATABASE + " from public");
-    session.execute("create schema if not exists primacy");
-    session.execute(EpochMarkerTable.TABLE);
-    for (String right : CopySource.rights(SqlText.identifier(config.replication().user()))) {
-      session.execute(right);
-    }
+  /**
+   * Creates what Primacy keeps in its own database, in one transaction. The session must be in that
+   * database, and the database must be trusted.
+   *
+   * @param copier the role that may copy this server's files, if there is one
+   */
+  void createSchema(Optional<String> copier) throws SQLException {
+    List<String> statements = new ArrayList<>();
+    statements.add("revoke all on database " + EpochMarkerTable.DATABASE + " from public");
+    statements.add("create schema if not exists primacy");
+    statements.add(EpochMarkerTable.TABLE);
+    // Before PostgreSQL 15 only a superuser may run a checkpoint.
+    statements.add(
+        """
+        create or replace function primacy.checkpoint() returns void language sql
+        security definer set search_path = pg_catalog as 'checkpoint'
+        """);
+    statements.add("revoke execute on function primacy.checkpoint() from public");
+    copier.map(SqlText::identifier).map(CopySource::rights).ifPresent(statements::addAll);
+    session.execute("begin;" + String.join(";", statements) + ";commit");
   }
 
   private boolean exists(String where, String name) throws SQLException {

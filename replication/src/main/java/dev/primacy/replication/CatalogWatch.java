@@ -4,19 +4,22 @@ import dev.primacy.core.cluster.Epoch;
 import dev.primacy.postgres.BackgroundTask;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalServerSettings;
+import dev.primacy.postgres.OwnDatabase;
 import dev.primacy.postgres.SqlText;
 import dev.primacy.postgres.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices when somebody drops or changes the databases or the roles that Primacy needs, and makes
- * them again. Otherwise the loss would show only at the next failover, and prevent it.
+ * Reports changes to the databases and roles that Primacy needs. Otherwise they would show only at
+ * the next failover. It undoes none, but makes its own database and schema again if they are gone.
  *
  * <p>Only a primary can do that. It uses its own thread and session, because {@code CREATE
  * DATABASE} may wait minutes for a checkpoint.
@@ -29,11 +32,17 @@ final class CatalogWatch implements AutoCloseable {
   // A busy machine may be late, and a server that stops ends its sessions.
   private static final int FAILURES = 3;
 
-  // Each part is null if what it asks for does not exist.
   private static final String COMPLETE =
       """
-      select coalesce(bool_and(to_regclass('primacy.epoch') is not null
-        and has_database_privilege(r.oid, current_database(), 'connect')
+      select to_regclass('primacy.epoch') is not null
+        and to_regprocedure('primacy.checkpoint()') is not null
+      """;
+  private static final String MAY_COPY =
+      """
+      select coalesce(bool_and(has_database_privilege(r.oid, current_database(), 'connect')
+        and has_function_privilege(r.oid, 'pg_ls_dir(text, boolean, boolean)', 'execute')
+        and has_function_privilege(r.oid, 'pg_stat_file(text, boolean)', 'execute')
+        and has_function_privilege(r.oid, 'pg_read_binary_file(text)', 'execute')
         and has_schema_privilege(r.oid, to_regnamespace('primacy'), 'usage')
         and has_function_privilege(r.oid, to_regprocedure('primacy.checkpoint()'), 'execute')
         and has_function_privilege(r.oid,
@@ -43,8 +52,7 @@ final class CatalogWatch implements AutoCloseable {
   private static final String MAY_LOG_IN =
       "select rolcanlogin from pg_authid where rolname = session_user";
   private static final String NEWEST = "select coalesce(max(epoch), 0) from primacy.epoch";
-  private static final String OPEN =
-      "select count(*) from pg_database where datallowconn and datname = ";
+  private static final String OPEN = "select datallowconn from pg_database where datname = ";
 
   private final LocalServerSettings config;
   private final EpochMarkerTable marker;
@@ -65,7 +73,7 @@ final class CatalogWatch implements AutoCloseable {
    * Begins the next check of a primary if it is due and none is in progress.
    *
    * @param ofLife the incarnation of the server
-   * @return what the last check could not put right, in words for operators
+   * @return what the last check has found, in words for operators
    */
   Optional<String> keepOn(long ofLife) {
     if (ofLife != life) {
@@ -85,10 +93,16 @@ final class CatalogWatch implements AutoCloseable {
   private void check(long ofLife) {
     try {
       SuperuserSession open = open();
-      restoreLogin(open);
-      Optional<String> found = role.keep(open);
-      restore(open, ofLife);
-      trouble = found;
+      List<String> found = new ArrayList<>();
+      reviewLogin(open).ifPresent(found::add);
+      role.review(open).ifPresent(found::add);
+      reviewAdminDatabase(open).ifPresent(found::add);
+      reviewOwnDatabase(open, ofLife).ifPresent(found::add);
+      Optional<String> all = found.stream().reduce((one, next) -> one + "; also: " + next);
+      if (!all.equals(trouble)) {
+        all.ifPresent(words -> LOG.warn("{}", words));
+      }
+      trouble = all;
       failures = 0;
     } catch (SQLException | IOException e) {
       closeSession();
@@ -111,50 +125,89 @@ final class CatalogWatch implements AutoCloseable {
     if (kept != null && kept.isOpen()) {
       return kept;
     }
-    SuperuserSession opened;
-    try {
-      opened = SuperuserSession.open(config, EpochMarkerTable.DATABASE, config.times().look());
-    } catch (SQLException e) {
-      if (!SuperuserSession.lacksDatabase(e)) {
-        throw e;
-      }
-      try (SuperuserSession elsewhere = SuperuserSession.open(config, config.times().look())) {
-        create(elsewhere, EpochMarkerTable.DATABASE);
-      }
-      opened = SuperuserSession.open(config, EpochMarkerTable.DATABASE, config.times().look());
-    }
+    SuperuserSession opened = EpochMarkerTable.open(config);
     opened.answerAnyTime();
     session = opened;
     return opened;
   }
 
-  /** Only a session from before the change can undo it: no new one would be let in. */
-  private void restoreLogin(SuperuserSession open) throws SQLException {
-    if (!open.one(MAY_LOG_IN, row -> row.getBoolean(1))) {
-      open.execute("alter role session_user login");
-      LOG.warn("the agent could not log in as {}: the role was restored", config.admin().user());
-    }
+  private Optional<String> reviewLogin(SuperuserSession open) throws SQLException {
+    return open.one(MAY_LOG_IN, row -> row.getBoolean(1))
+        ? Optional.empty()
+        : Optional.of(
+            ("the role %1$s has NOLOGIN, so the agents can open no new session, and no failover"
+                    + " would end; as a superuser, run on this node: alter role %1$s login")
+                .formatted(SqlText.identifier(config.admin().user())));
   }
 
-  private void create(SuperuserSession from, String database) throws SQLException {
-    from.answerAnyTime();
-    new CatalogObjects(from).createDatabase(database, config.admin().user());
-    LOG.warn("the database {}, which Primacy uses, was missing: it was made again", database);
+  private Optional<String> reviewAdminDatabase(SuperuserSession open) throws SQLException {
+    String name = config.admin().database();
+    Optional<Boolean> isOpen = allowsConnections(open, name);
+    String remedy =
+        isOpen.isEmpty() ? "create database %1$s" : "alter database %1$s allow_connections true";
+    return isOpen.orElse(false)
+        ? Optional.empty()
+        : Optional.of(
+            ("the database %1$s is missing or closed; writes and failovers work, because the"
+                    + " agents log in to another one; run on this node: "
+                    + remedy)
+                .formatted(SqlText.identifier(name)));
   }
 
-  private void restore(SuperuserSession open, long ofLife) throws SQLException {
-    if (!open.one(OPEN + SqlText.literal(config.admin().database()), row -> row.getInt(1) > 0)) {
-      create(open, config.admin().database());
+  /** Returns nothing if there is no such database. */
+  private static Optional<Boolean> allowsConnections(SuperuserSession open, String database)
+      throws SQLException {
+    return open.query(OPEN + SqlText.literal(database), row -> row.getBoolean(1)).stream()
+        .findAny();
+  }
+
+  private Optional<String> reviewOwnDatabase(SuperuserSession open, long ofLife)
+      throws SQLException {
+    String name = EpochMarkerTable.DATABASE;
+    Optional<Boolean> isOpen = allowsConnections(open, name);
+    if (isOpen.isEmpty()) {
+      new CatalogObjects(open).createDatabase(name, config.admin().user());
+      LOG.warn("the database {} was missing: it was made again", name);
+    } else if (!isOpen.get()) {
+      closeSession();
+      return Optional.of(
+          "the database primacy is closed; writes continue, but no node can be rewound or cloned;"
+              + " run on this node: alter database primacy allow_connections true");
     }
-    if (!open.one(
-        COMPLETE + " " + SqlText.literal(config.replication().user()), row -> row.getBoolean(1))) {
-      new CatalogObjects(open).createSchema(config);
-      LOG.warn("the schema primacy or a right to it was missing: it was made again");
+    SuperuserSession inside = open;
+    if (!name.equals(open.one("select current_database()", row -> row.getString(1)))) {
+      closeSession();
+      inside = SuperuserSession.open(config, name, config.times().effect());
+      session = inside;
+      inside.answerAnyTime();
+    }
+    Optional<String> distrust = OwnDatabase.distrust(inside.connection());
+    if (distrust.isPresent()) {
+      closeSession(); // so that the database can be renamed
+      return distrust;
+    }
+    return reviewSchema(inside, ofLife);
+  }
+
+  private Optional<String> reviewSchema(SuperuserSession open, long ofLife) throws SQLException {
+    String user = config.replication().user();
+    boolean isTrusted = role.isTrusted(open);
+    if (!open.one(COMPLETE, row -> row.getBoolean(1))) {
+      new CatalogObjects(open).createSchema(isTrusted ? Optional.of(user) : Optional.empty());
+      LOG.warn("the schema primacy was missing or incomplete: it was made again");
     }
     Epoch written = marker.acknowledged(ofLife);
     if (new Epoch(open.one(NEWEST, row -> row.getLong(1))).isBefore(written)) {
       marker.forgetWritten();
     }
+    if (!isTrusted || open.one(MAY_COPY + " " + SqlText.literal(user), row -> row.getBoolean(1))) {
+      return Optional.empty();
+    }
+    String grants = String.join("; ", CopySource.rights(SqlText.identifier(user)));
+    return Optional.of(
+        ("the role %s lacks a right; writes continue, but a rewind or a clone may fail; run on"
+                + " this node, in the database primacy: %s")
+            .formatted(user, grants.replaceAll("\\s+", " ")));
   }
 
   /** Closes the session, which also ends a check in progress. */

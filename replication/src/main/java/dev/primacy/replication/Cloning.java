@@ -6,15 +6,16 @@ import dev.primacy.core.node.LocalFacts.Copying;
 import dev.primacy.postgres.DataDirectory;
 import dev.primacy.postgres.Deadline;
 import dev.primacy.postgres.DurableFiles;
-import dev.primacy.postgres.EditedFiles;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.HistoryFiles.Fork;
+import dev.primacy.postgres.HostFileBackup;
 import dev.primacy.postgres.HostOwnedFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.Program;
 import dev.primacy.postgres.ReplacementPaths;
 import dev.primacy.postgres.SeparateWalDisk;
+import dev.primacy.postgres.SessionOptions;
 import dev.primacy.postgres.Tablespaces;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,7 +24,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -110,7 +110,7 @@ final class Cloning {
     Program backup =
         Program.inEnglish(
             baseBackup(draft, tablespaces),
-            Map.of("PGPASSFILE", config.passFile().toString()),
+            SessionOptions.environment(config),
             line -> CopyProgress.parse(line).ifPresent(progress));
     CopySpace space =
         new CopySpace(List.copyOf(disks), SeparateWalDisk.place(config), config.dataDir());
@@ -124,8 +124,8 @@ final class Cloning {
             Program.run(
                 List.of(config.program("pg_verifybackup").toString(), draft.toString()), deadline))
         .then(() -> {
-          new CopiedDataDirectory(new DataDirectory(draft))
-              .settle(config, EditedFiles.of(config), source, token);
+          new HostFileBackup(config).save();
+          new CopiedDataDirectory(new DataDirectory(draft)).settle(config, source, token);
           DurableFiles.delete(tablespaceNote);
           return EffectOutcome.DONE;
         });
@@ -210,6 +210,7 @@ final class Cloning {
       DurableFiles.move(place, beside.old());
     }
     DurableFiles.move(beside.copy(), place);
+    new HostFileBackup(instance.config()).delete();
     return EffectOutcome.DONE;
   }
 

@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.Address;
 import dev.primacy.postgres.DataDirectory;
 import dev.primacy.postgres.DurableFiles;
 import dev.primacy.postgres.EditedFiles;
+import dev.primacy.postgres.HostFileBackup;
 import dev.primacy.postgres.HostOwnedFiles;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.OwnedSettings;
@@ -21,13 +22,12 @@ record CopiedDataDirectory(DataDirectory directory) {
   /**
    * Turns the copy into data of this host: detached, and with the sentinel as durability rule. The
    * token is written last.
-   *
-   * @param edited this host's own configuration files, from the data that the copy replaces
    */
-  void settle(LocalServerSettings config, EditedFiles edited, Address source, long token)
+  void settle(LocalServerSettings config, Address source, long token)
       throws SQLException, IOException {
     directory.sync(); // the copying programs do not: they would sync file by file
     directory.putStandbySignal();
+    EditedFiles edited = new HostFileBackup(config).restoreInto(directory.path());
     DurableFiles.write(
         directory.autoConfFile(),
         edited

@@ -7,6 +7,8 @@ import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.HostOwnedFiles;
 import dev.primacy.postgres.LocalServerSettings;
+import dev.primacy.postgres.OwnDatabase;
+import dev.primacy.postgres.SessionOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -55,16 +57,10 @@ final class CopySource {
 
   /**
    * Returns the statements that grant these rights, for the database {@link
-   * EpochMarkerTable#DATABASE}. Before PostgreSQL 15 only a superuser may run a checkpoint, so a
-   * function does it for this role.
+   * EpochMarkerTable#DATABASE}.
    */
   static List<String> rights(String role) {
     return List.of(
-        """
-        create or replace function primacy.checkpoint() returns void language sql
-        security definer set search_path = pg_catalog as 'checkpoint'
-        """,
-        "revoke execute on function primacy.checkpoint() from public",
         "grant execute on function primacy.checkpoint() to " + role,
         "grant usage on schema primacy to " + role,
         "grant connect on database " + EpochMarkerTable.DATABASE + " to " + role,
@@ -84,8 +80,6 @@ final class CopySource {
     words.put("user", config.replication().user());
     words.put("dbname", EpochMarkerTable.DATABASE);
     words.put("gssencmode", "disable");
-    // JIT compilation of the query that lists all files would take 0.8 s; the query takes 0.02 s.
-    words.put("options", "-c jit=off -c statement_timeout=0");
     return new ConnInfo(words).text();
   }
 
@@ -111,6 +105,10 @@ final class CopySource {
 
   private static EffectOutcome checkpoint(Connection connection) {
     try (Statement statement = connection.createStatement()) {
+      Optional<String> distrust = OwnDatabase.distrust(connection);
+      if (distrust.isPresent()) {
+        return EffectOutcome.failed(distrust.get());
+      }
       statement.execute("select primacy.checkpoint()");
       return EffectOutcome.DONE;
     } catch (SQLException e) {
@@ -158,7 +156,6 @@ final class CopySource {
   void writeOn() throws SQLException, IOException {
     try (Connection connection = connect();
         Statement statement = connection.createStatement()) {
-      statement.execute("set synchronous_commit = local");
       statement.execute("select pg_logical_emit_message(true, 'primacy', 'rewind')");
     }
   }
@@ -173,7 +170,7 @@ final class CopySource {
     properties.setProperty("connectTimeout", Integer.toString(CONNECT_SECONDS));
     properties.setProperty("socketTimeout", Integer.toString(ANSWER_SECONDS));
     properties.setProperty("tcpKeepAlive", "true");
-    properties.setProperty("options", "-c statement_timeout=0");
+    properties.setProperty("options", SessionOptions.forReplicationRole(config));
     return DriverManager.getConnection(
         "jdbc:postgresql://" + address + "/" + EpochMarkerTable.DATABASE, properties);
   }

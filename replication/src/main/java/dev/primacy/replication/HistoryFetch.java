@@ -5,6 +5,7 @@ import dev.primacy.postgres.DurableFiles;
 import dev.primacy.postgres.HistoryFiles;
 import dev.primacy.postgres.HostOwnedFiles;
 import dev.primacy.postgres.LocalServerSettings;
+import dev.primacy.postgres.SessionOptions;
 import dev.primacy.postgres.TextWithAnyBytes;
 import dev.primacy.postgres.TwinTimelines;
 import java.io.IOException;
@@ -92,6 +93,7 @@ final class HistoryFetch {
     properties.setProperty("assumeMinServerVersion", "13");
     properties.setProperty("connectTimeout", "5");
     properties.setProperty("socketTimeout", "10");
+    properties.setProperty("options", SessionOptions.forReplicationRole(config));
     return DriverManager.getConnection("jdbc:postgresql://" + source + "/", properties);
   }
 }

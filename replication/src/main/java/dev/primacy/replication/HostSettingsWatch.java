@@ -5,6 +5,7 @@ import dev.primacy.core.node.ServerFinding;
 import dev.primacy.core.node.ServerFinding.Kind;
 import dev.primacy.core.node.ServerSettings;
 import dev.primacy.postgres.ClientRulesFile;
+import dev.primacy.postgres.ConfigurationFiles;
 import dev.primacy.postgres.Deadline;
 import dev.primacy.postgres.DebianCluster;
 import dev.primacy.postgres.HostOwnedFiles;
@@ -18,7 +19,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +39,7 @@ final class HostSettingsWatch {
   private List<ServerFinding> slots = List.of();
   private List<ServerFinding> connections = List.of();
   private List<ServerFinding> otherStarters = List.of();
+  private List<ServerFinding> obstacles = List.of();
   private long knownOf;
   private @Nullable LocalServerSettings loaded;
   private Deadline next = Deadline.in(Duration.ZERO);
@@ -71,6 +72,7 @@ final class HostSettingsWatch {
       slots = UnreadSlot.review(instance.session(), instance.directory().wal());
       connections = TakenConnections.review(instance.session());
       otherStarters = DebianCluster.review(wanted.dataDir());
+      obstacles = ConfigurationFiles.obstacles(wanted);
       loaded = wanted;
       knownOf = facts.incarnation();
     }
@@ -83,6 +85,10 @@ final class HostSettingsWatch {
       return facts;
     }
     List<ServerFinding> findings = new ArrayList<>(known.findings());
+    for (ServerFinding obstacle : obstacles) {
+      findings.removeIf(other -> other.name().equals(obstacle.name())); // it may advise a restart
+    }
+    findings.addAll(obstacles);
     findings.addAll(rules.errors());
     findings.addAll(changedBack.findings());
     findings.addAll(slots);
@@ -100,25 +106,9 @@ final class HostSettingsWatch {
     HostOwnedFiles files = new HostOwnedFiles(wanted);
     boolean settings = files.refresh();
     boolean clients = rules.refresh(session, wanted);
-    boolean byHand = changeBack(session, files);
-    boolean changed = settings || clients || byHand;
+    boolean changed = settings || clients;
     if (changed) {
       instance.postmaster().ifPresent(postmaster -> postmaster.signal(Libc.SIGHUP));
-    }
-    return changed;
-  }
-
-  /** Undoes {@code ALTER SYSTEM} where the server could not start or be reached with it. */
-  private boolean changeBack(SuperuserSession session, HostOwnedFiles files)
-      throws SQLException, IOException {
-    boolean changed = false;
-    for (Map.Entry<String, String> byHand : instance.directory().autoConf().settings().entrySet()) {
-      String name = byHand.getKey();
-      if (files.isHarmful(name, byHand.getValue())) {
-        session.execute("alter system reset " + name);
-        changedBack.add(name, files.settings().getOrDefault(name, ""), byHand.getValue());
-        changed = true;
-      }
     }
     return changed;
   }

@@ -136,7 +136,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   }
 
   /**
-   * Restores Primacy's own settings, databases and role if they were changed. Called only when no
+   * Restores the settings that protect commits, and reports other changes. Called only when no
    * effect is in progress and the data belong to this node.
    */
   private LocalFacts kept(LocalFacts facts) {

@@ -1,153 +1,126 @@
 package dev.primacy.replication;
 
-import dev.primacy.postgres.Deadline;
 import dev.primacy.postgres.HostOwnedFiles;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.ScramSecret;
 import dev.primacy.postgres.SqlText;
 import dev.primacy.postgres.SuperuserSession;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the role with which standbys log in on a primary. Its password is the one in this host's
- * {@code password_file}, whoever changed either of them.
- *
- * <p>A new primary may have a wrong file. If standbys log in with the password that the role
- * already has, the file is left to the operator. If none logs in, the role gets both passwords in
- * turns, until one does.
+ * Reports why standbys could not log in to this primary with their role. Somebody may have locked
+ * the role on purpose, so nothing is undone. The role changes only when the operator writes a new
+ * password into this host's {@code password_file}.
  */
 final class ReplicationRole {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReplicationRole.class);
-
-  /** A standby that can log in to a new primary usually does so within this time. */
-  private static final Duration LOGIN = Duration.ofSeconds(3);
-
-  private static final Duration LONGEST_TURN = Duration.ofMinutes(1);
-
-  private static final String USABLE =
-      "login replication connection limit -1 valid until 'infinity'";
   private static final String FOUND =
       """
-      select rolcanlogin and rolreplication and rolconnlimit < 0
-          and coalesce(rolvaliduntil, 'infinity') = 'infinity' as usable,
-        coalesce(rolpassword, '') as password,
-        exists (select from pg_stat_replication where usesysid = a.oid and state <> 'startup')
-          as used
+      select rolreplication, coalesce(rolpassword, ''),
+        (select min(m.oid::regrole::text) from pg_auth_members join pg_authid m on m.oid = member
+          where roleid = a.oid and not m.rolsuper and not m.rolreplication),
+        concat_ws(' ',
+          case when not rolcanlogin then 'login' end,
+          case when rolconnlimit between 0 and current_setting('max_wal_senders')::int - 1
+            then 'connection limit -1' end,
+          case when rolvaliduntil < now() + interval '30 days' then 'valid until ' || quote_literal('infinity') end)
       from pg_authid a where rolname =\
       """;
 
   private final LocalServerSettings config;
   private final String name;
-  private @Nullable Agreed agreed;
-  private @Nullable Deadline turnEnds;
-  private Duration turn = LOGIN;
+  // Comparing a password with a hash is slow on purpose, so the last result is kept.
+  private List<String> compared = List.of();
+  private boolean fits;
 
-  /** The hash that the role had before it got the password of a file that may be wrong. */
-  private @Nullable String former;
-
-  /** A password in the file, and the hash of it that the role has. */
-  private record Agreed(String password, String hash) {}
-
-  private record Found(boolean usable, String hash, boolean isUsed) {}
+  /**
+   * @param member a role without the right to replicate that can act as this one
+   * @param lacks the attributes that the role needs, in the syntax of {@code ALTER ROLE}
+   */
+  private record Found(boolean replicates, String hash, Optional<String> member, String lacks) {}
 
   ReplicationRole(LocalServerSettings config) {
     this.config = config;
     this.name = config.replication().user();
   }
 
-  /**
-   * Restores the role if it differs from this host's configuration.
-   *
-   * @return what the operator has to do, if the password must not be changed
-   */
-  Optional<String> keep(SuperuserSession session) throws SQLException, IOException {
-    boolean isNewFile = new HostOwnedFiles(config).refreshPassFile();
-    Found found = find(session);
-    if (found == null || !found.usable()) {
-      new CatalogObjects(session).createRole(name, USABLE);
-      session.execute("alter role " + SqlText.identifier(name) + " " + USABLE);
-      LOG.warn("standbys could not log in as {}: the role was restored", name);
+  /** Returns whether the role may get the right to read all files. Anybody may have made it. */
+  boolean isTrusted(SuperuserSession session) throws SQLException {
+    return find(session).filter(role -> role.replicates() && role.member().isEmpty()).isPresent();
+  }
+
+  /** Passes a new password on to the role. Returns what is wrong with the role, and what to do. */
+  Optional<String> review(SuperuserSession session) throws SQLException, IOException {
+    String role = SqlText.identifier(name);
+    Found found = find(session).orElse(null);
+    if (found == null) {
+      return lockedOut("is missing", "create role " + role + " login replication");
+    }
+    if (found.member().isPresent()) {
+      return Optional.of(
+          ("the role %1$s is a member of %2$s, so it could read all data and lock out the"
+                  + " standbys; run on this node: revoke %2$s from %1$s")
+              .formatted(found.member().get(), role));
     }
     Path file = config.replication().passwordFile();
+    boolean hadPassword = Files.exists(config.passFile());
+    boolean isNewFile = new HostOwnedFiles(config).refreshPassFile() && hadPassword;
     String password = HostOwnedFiles.password(file);
-    if (found == null || found.hash().isEmpty()) {
-      takeFrom(file, session);
-      return Optional.empty();
-    }
-    Agreed now = new Agreed(password, found.hash());
-    boolean fits = now.equals(agreed) || ScramSecret.fits(found.hash(), password);
-    if (fits && (former == null || found.isUsed())) {
-      settle(now);
-    } else if (agreed != null || isNewFile) {
-      takeFrom(file, session);
-    } else if (found.isUsed()) {
-      settle(null);
-      return Optional.of(
-          ("%s holds another password than the role %s has, with which the standbys log in: write"
-                  + " theirs into the file; or set the role's: psql -c '\\password %s'")
-              .formatted(file, name, name));
-    } else if (isTurnOver()) {
-      LOG.warn("no standby logs in as {}: trying the other password that they may have", name);
-      if (former == null) {
-        former = found.hash();
+    if (!fits(found.hash(), password)) {
+      if (!isNewFile || !found.replicates() || password.isEmpty()) {
+        return lockedOut(
+            "does not have the password in %s (if the role's is right, write it into that file on every host)"
+                .formatted(file),
+            "\\password " + role);
       }
-      if (fits) {
-        session.execute(
-            "alter role " + SqlText.identifier(name) + " password " + SqlText.literal(former));
-      } else {
-        new CatalogObjects(session).setPassword(name, password);
-      }
+      new CatalogObjects(session).setPassword(name, password);
+      LOG.info("the role {} got the new password in {}", name, file);
     }
-    return Optional.empty();
+    if (!found.replicates()) {
+      return lockedOut("may not replicate", "alter role " + role + " replication");
+    }
+    return found.lacks().isEmpty()
+        ? Optional.empty()
+        : lockedOut(
+            "is locked, limited, or expires within 30 days",
+            "alter role " + role + " " + found.lacks());
   }
 
-  private void takeFrom(Path file, SuperuserSession session) throws SQLException, IOException {
-    String password = HostOwnedFiles.password(file);
-    new CatalogObjects(session).setPassword(name, password);
-    LOG.warn("the role {} got the password in {}, which differed", name, file);
-    Found set = find(session);
-    settle(set == null ? null : new Agreed(password, set.hash()));
+  // Without the SET, the remedy would wait for the standbys that it is to let in.
+  private Optional<String> lockedOut(String why, String remedy) {
+    return Optional.of(
+        ("the role %s %s; standbys may be unable to connect again, as after a failover, and"
+                + " writes then stop; run in psql on this node: set synchronous_commit = local; %s")
+            .formatted(name, why, remedy));
   }
 
-  private void settle(@Nullable Agreed result) {
-    agreed = result;
-    former = null;
-    turnEnds = null;
-    turn = LOGIN;
+  private boolean fits(String hash, String password) {
+    if (!compared.equals(List.of(hash, password))) {
+      compared = List.of(hash, password);
+      fits = ScramSecret.fits(hash, password);
+    }
+    return fits;
   }
 
-  /** Returns whether standbys had enough time to log in. The next turn is then longer. */
-  private boolean isTurnOver() {
-    if (turnEnds == null) {
-      turnEnds = Deadline.in(turn);
-    }
-    if (!turnEnds.hasPassed()) {
-      return false;
-    }
-    turn = turn.multipliedBy(2);
-    if (turn.compareTo(LONGEST_TURN) > 0) {
-      turn = LONGEST_TURN;
-    }
-    turnEnds = Deadline.in(turn);
-    return true;
-  }
-
-  private @Nullable Found find(SuperuserSession session) throws SQLException {
-    List<Found> found =
-        session.query(
+  private Optional<Found> find(SuperuserSession session) throws SQLException {
+    return session
+        .query(
             FOUND + " " + SqlText.literal(name),
             row ->
                 new Found(
-                    row.getBoolean("usable"), row.getString("password"), row.getBoolean("used")));
-    return found.isEmpty() ? null : found.getFirst();
+                    row.getBoolean(1),
+                    row.getString(2),
+                    Optional.ofNullable(row.getString(3)),
+                    row.getString(4)))
+        .stream()
+        .findAny();
   }
 }

@@ -7,20 +7,20 @@ import dev.primacy.postgres.ControlData;
 import dev.primacy.postgres.DataDirectory;
 import dev.primacy.postgres.Deadline;
 import dev.primacy.postgres.DurableFiles;
-import dev.primacy.postgres.EditedFiles;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.HistoryFiles.Fork;
+import dev.primacy.postgres.HostFileBackup;
 import dev.primacy.postgres.HostOwnedFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.Program;
+import dev.primacy.postgres.SessionOptions;
 import dev.primacy.postgres.Tablespaces;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Consumer;
@@ -51,8 +51,6 @@ final class Rewinding {
   private final Address source;
   private final long token;
   private final Consumer<Copying> progress;
-  // pg_rewind replaces these files by those of the source.
-  private EditedFiles edited = EditedFiles.NONE;
 
   Rewinding(LocalInstance instance, Address source, long token, Consumer<Copying> progress) {
     this.instance = instance;
@@ -160,8 +158,9 @@ final class Rewinding {
     if (!instance.hasEnded()) {
       return EffectOutcome.failed("another program has started the server" + instance.survivors());
     }
-    edited = EditedFiles.of(config);
+    new HostFileBackup(config).save();
     DurableFiles.move(instance.beside().dataDir(), draft().path());
+    new HostFileBackup(config).removeFrom(draft().path());
     return EffectOutcome.DONE;
   }
 
@@ -182,18 +181,20 @@ final class Rewinding {
           return new WalFetch(config, source).into(draft(), segment, until, deadline);
         })
         .then(() -> {
-          new CopiedDataDirectory(draft()).settle(config, edited, source, token);
+          new CopiedDataDirectory(draft()).settle(config, source, token);
           return EffectOutcome.DONE;
         });
   }
 
   EffectOutcome putBack() throws IOException {
     DurableFiles.move(draft().path(), instance.beside().dataDir());
+    new HostFileBackup(config).delete();
     instance.beside().deleteRewinds();
     return EffectOutcome.DONE;
   }
 
-  private Program program(DataDirectory target, List<String> options, Consumer<String> onLine) {
+  private Program program(DataDirectory target, List<String> options, Consumer<String> onLine)
+      throws IOException {
     List<String> command = new ArrayList<>();
     command.add(config.program("pg_rewind").toString());
     command.add("--target-pgdata=" + target.path());
@@ -201,6 +202,6 @@ final class Rewinding {
     // Otherwise pg_rewind would start a server itself, perhaps with the wrong configuration file.
     command.add("--no-ensure-shutdown");
     command.addAll(options);
-    return Program.inEnglish(command, Map.of("PGPASSFILE", config.passFile().toString()), onLine);
+    return Program.inEnglish(command, SessionOptions.environment(config), onLine);
   }
 }

@@ -1,7 +1,9 @@
 package dev.primacy.replication;
 
+import dev.primacy.core.node.ServerFinding;
 import dev.primacy.fencing.Detaching;
 import dev.primacy.monitor.IncarnationObservations;
+import dev.primacy.postgres.ConfigurationFiles;
 import dev.primacy.postgres.DataDirectory;
 import dev.primacy.postgres.Deadline;
 import dev.primacy.postgres.EffectOutcome;
@@ -110,6 +112,10 @@ final class Starting {
   private EffectOutcome launch(SortedMap<String, String> raised, Deadline deadline)
       throws SQLException, IOException {
     LocalServerSettings config = instance.config();
+    List<ServerFinding> obstacles = ConfigurationFiles.obstacles(config);
+    if (!obstacles.isEmpty()) {
+      return EffectOutcome.failed(ConfigurationFiles.describe(obstacles.getFirst()));
+    }
     Files.createDirectories(config.stateDir());
     ServerLogRotation.create(config.serverLog());
     ServerLogExcerpt log = ServerLogExcerpt.begin(config);
@@ -145,6 +151,7 @@ final class Starting {
     SortedMap<String, String> settings =
         OwnedSettings.commandLine(config, config.directory().majorVersion());
     settings.putAll(raised);
+    settings.put("data_directory", config.dataDir().toString()); // a file would override -D
     settings.forEach((name, value) -> command.addAll(List.of("-c", name + "=" + value)));
     if (!config.configFileIsInside()) {
       command.addAll(List.of("-c", "config_file=" + config.configFile()));

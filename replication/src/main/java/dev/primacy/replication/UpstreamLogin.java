@@ -80,9 +80,9 @@ final class UpstreamLogin {
   private String words(Address upstream, SQLException e) {
     String fix =
         WRONG_PASSWORD.equals(e.getSQLState())
-            ? "write the password that the primary's host has into "
+            ? "unless the role has expired, write its password into "
                 + config.replication().passwordFile()
-            : "allow it in pg_hba.conf of that server";
+            : "let the role log in, and allow it in pg_hba.conf of that server";
     return ("%s does not let this standby log in: once its connection ends, it receives no WAL any"
             + " more; %s (%s)")
         .formatted(upstream, fix, e.getMessage());

@@ -8,12 +8,12 @@ import dev.primacy.postgres.DurableFiles;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.Program;
+import dev.primacy.postgres.SessionOptions;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Fetches the WAL that {@code pg_rewind} omits: what the source wrote during the rewind, up to the
@@ -46,10 +46,7 @@ final class WalFetch {
     // pg_receivewal has no option for the start. It continues with the newest file that it finds.
     Files.createFile(draft.resolve(first + PARTIAL));
     EffectOutcome received =
-        Program.inEnglish(
-                command(draft, until),
-                Map.of("PGPASSFILE", config.passFile().toString()),
-                line -> {})
+        Program.inEnglish(command(draft, until), SessionOptions.environment(config), line -> {})
             .run(deadline);
     if (received instanceof EffectOutcome.Done) {
       try (DirectoryStream<Path> files = Files.newDirectoryStream(draft)) {

@@ -4,14 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.Epoch;
+import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Timeline;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.WriteMarker;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.postgres.Deadline;
 import dev.primacy.postgres.DurableFiles;
+import dev.primacy.postgres.EffectOutcome;
+import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalServerSettings;
+import dev.primacy.postgres.OwnDatabase;
 import dev.primacy.postgres.ScramSecret;
 import dev.primacy.postgres.SuperuserSession;
 import java.io.IOException;
@@ -20,6 +25,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -52,10 +58,12 @@ class CatalogWatchIT {
   }
 
   @Test
-  void aReplicationPasswordThatSomebodyChangedIsSetBack() throws Exception {
-    awaitPassword(primary, "pass:replication");
+  void aReplicationPasswordThatSomebodyChangedStaysAndIsReported() throws Exception {
     primary.execute("alter role " + ROLE + " password 'of-elsewhere'");
-    awaitPassword(primary, "pass:replication");
+    awaitTrouble("\\password");
+    assertThat(ScramSecret.fits(primary.sql(HASH), "of-elsewhere")).isTrue();
+    DurableFiles.write(primary.config.replication().passwordFile(), "of-elsewhere");
+    awaitNoTrouble();
     standbyLogsInAgain();
   }
 
@@ -70,29 +78,145 @@ class CatalogWatchIT {
   }
 
   @Test
-  void aRoleThatCannotLogInAnyMoreIsRestored() throws Exception {
-    for (String change :
-        List.of(
-            "nologin",
-            "noreplication",
-            "connection limit 0",
-            "valid until '2001-01-01'",
-            "password null")) {
-      primary.execute("alter role " + ROLE + " " + change);
-      standbyLogsInAgain();
+  void aLockedRoleIsReportedWithAStatementThatUnlocksIt() throws Exception {
+    primary.execute("alter role " + ROLE + " nologin connection limit 0 valid until '2001-01-01'");
+    primary.execute(remedy(awaitTrouble("login connection limit -1 valid until")));
+    awaitNoTrouble();
+    standbyLogsInAgain();
+  }
+
+  @Test
+  void aReplicationRoleThatSomebodyElseMadeGetsNoRights() throws Exception {
+    try (SuperuserSession own = sessionIn("primacy")) {
+      own.execute(
+          "alter role %1$s rename to former; create role %1$s login role app; drop schema primacy cascade"
+              .formatted(ROLE));
+      awaitTrouble("app is a member");
+      String mayRead =
+          "select rolreplication or has_function_privilege(oid, 'pg_read_binary_file(text)', 'execute') from pg_roles where rolname = '%s'"
+              .formatted(ROLE);
+      assertThat(own.query(mayRead, row -> row.getBoolean(1))).containsExactly(false);
+      own.execute("drop role %1$s; alter role former rename to %1$s".formatted(ROLE));
+      own.execute(remedy(awaitTrouble("lacks a right")));
+      awaitNoTrouble();
     }
   }
 
   @Test
-  void aSuperuserThatCannotLogInAnyMoreIsRestored() throws Exception {
+  void aDatabaseOfAnotherRoleIsNotUsedAndHoldsUpNoNewPrimary() throws Exception {
+    primary.execute("alter database primacy owner to app");
+    try (SuperuserSession own = sessionIn("primacy")) {
+      own.execute(
+          "drop schema primacy cascade; set role app; create schema primacy;"
+              + EpochMarkerTable.TABLE
+              + """
+              ; insert into primacy.epoch values (99, 'a', 1, 1);
+              create function primacy.rise() returns trigger language plpgsql
+                as 'begin alter role app superuser; return new; end';
+              create trigger rise before insert on primacy.epoch for each row execute function primacy.rise();
+              create function primacy.checkpoint() returns void language sql as '';
+              grant usage on schema primacy to public
+              """);
+    }
+    primary.does(new WriteMarker(EPOCH, primary.node, 1));
+    TestCluster.await().until(() -> primary.primary().marker().equals(EPOCH));
+    assertThat(primary.sql("select rolsuper::text from pg_roles where rolname = 'app'"))
+        .isEqualTo("false");
+    Lsn forged = primary.primary().flushed();
+    TestCluster.await().until(() -> !standby.standby().replayed().isBefore(forged));
+    assertThat(standby.standby().marker()).isEqualTo(Epoch.NONE);
+    assertThat(
+            new CopySource(standby.config, primary.config.listen())
+                .checkpoint(Deadline.in(TestServer.PATIENCE)))
+        .isInstanceOf(EffectOutcome.Failed.class);
+
+    primary.execute(remedy(awaitTrouble("the role app can change the database")));
+    TestCluster.await().until(() -> primary.primary().marker().equals(Epoch.NONE));
+    primary.does(new WriteMarker(EPOCH, primary.node, 1));
+    TestCluster.await().until(() -> standby.standby().marker().equals(EPOCH));
+    awaitNoTrouble();
+  }
+
+  @Test
+  void everyWayForAnotherRoleIntoTheAgentsStatementsIsFound() throws Exception {
+    try (SuperuserSession own = sessionIn("primacy")) {
+      own.execute("grant connect on database primacy to app; grant select on primacy.epoch to app");
+      assertThat(OwnDatabase.distrust(own.connection())).as("a role that only reads").isEmpty();
+      for (String change :
+          List.of(
+              "grant create on database primacy to app",
+              "alter schema primacy owner to app",
+              "grant create on schema primacy to public",
+              "alter table primacy.epoch owner to app",
+              "grant trigger on primacy.epoch to app",
+              "grant update (epoch) on primacy.epoch to app",
+              "grant pg_write_all_data to app",
+              "alter function primacy.checkpoint owner to app",
+              "alter table primacy.epoch set unlogged",
+              "alter table primacy.epoch add check (epoch > 0)",
+              "alter table primacy.epoch add more int",
+              "create index on primacy.epoch (lower(node))",
+              "create table public.child () inherits (primacy.epoch)",
+              "create rule r as on insert to primacy.epoch do instead nothing",
+              "create trigger t before update on primacy.epoch execute function suppress_redundant_updates_trigger()",
+              "drop table primacy.epoch; create view primacy.epoch as select 99 as epoch",
+              "create function public.f() returns event_trigger language plpgsql as 'begin end';"
+                  + " alter function public.f owner to app;"
+                  + " create event trigger e on sql_drop execute function public.f()")) {
+        own.execute("begin;" + change);
+        assertThat(OwnDatabase.distrust(own.connection())).as(change).isPresent();
+        own.execute("rollback");
+      }
+    }
+  }
+
+  @Test
+  void noSettingOfADatabaseOrRoleReachesPrimacysSessions() throws Exception {
+    List<String> settings =
+        new ArrayList<>(
+            List.of(
+                "role = app",
+                "local_preload_libraries = nosuch",
+                "client_min_messages = debug5",
+                "idle_in_transaction_session_timeout = 1",
+                "statement_timeout = 1",
+                "default_transaction_read_only = on",
+                "DateStyle = German",
+                "bytea_output = escape",
+                "search_path = public, pg_catalog"));
+    try (SuperuserSession open = primary.session()) {
+      settings.addAll(
+          open.query(
+              "select name || ' = 1' from pg_settings where name in ('idle_session_timeout', 'transaction_timeout')",
+              row -> row.getString(1)));
+      for (String setting : settings) {
+        open.execute("alter role all set " + setting);
+      }
+    }
+    assertThat(primary.sql("select current_user")).isEqualTo(primary.config.admin().user());
+    assertThat(primary.sql("select count(*) from pg_settings where source = 'global'"))
+        .isEqualTo("0");
+    if (primary.config.directory().majorVersion() >= 17) {
+      primary.parameter("allow_alter_system", "off");
+      primary.execute("select pg_reload_conf()");
+      TestCluster.await().until(() -> primary.sql("show allow_alter_system").equals("off"));
+    }
+    primary.restartAgent();
+    primary.does(new LoadRule(14, DurabilityRule.any(1, List.of(standby.admission(11)))));
+    primary.does(new WriteMarker(EPOCH, primary.node, 1));
+    TestCluster.await().until(() -> primary.primary().marker().equals(EPOCH));
+    new CopySource(standby.config, primary.config.listen()).writeOn();
+  }
+
+  @Test
+  void aSuperuserThatCannotLogInAnyMoreIsReported() throws Exception {
     String watching =
-        "select count(*) from pg_stat_activity where datname = 'primacy' and query like '%primacy.epoch'";
+        "select count(*) from pg_stat_activity where datname = 'primacy' and query like '%_privilege%'";
     TestCluster.await().until(() -> primary.isPrimary() && !primary.sql(watching).equals("0"));
     try (SuperuserSession open = primary.session()) {
       open.execute("alter role session_user nologin");
-      String mayLogIn = "select rolcanlogin from pg_roles where rolname = session_user";
-      TestCluster.await()
-          .until(() -> primary.isPrimary() && open.one(mayLogIn, row -> row.getBoolean(1)));
+      open.execute(remedy(awaitTrouble("NOLOGIN")));
+      awaitNoTrouble();
     }
   }
 
@@ -110,43 +234,15 @@ class CatalogWatchIT {
     assertThat(ScramSecret.fits(third.sql(HASH), "pass:replication")).isTrue();
   }
 
-  /** So they are let in again although the new primary has tried the wrong password meanwhile. */
   @Test
-  void standbysThatComeLateToANewPrimaryWithAWrongFileCanLogIn() throws Exception {
-    TestServer third = cluster.standby("c", primary, 12);
-    third.restartAgent(withPasswordFile(third, "mistyped"));
-    TestCluster.await().until(() -> third.facts().trouble().isPresent());
-    TestCluster.detachInOrder(standby, third);
-    third.does(new Promote(NINTH, 13, DurabilityRule.NONE_REQUIRED));
-    awaitPassword(third, "mistyped");
-    TestCluster.attach(standby, third, 14);
-    TestCluster.await()
-        .until(() -> third.facts().trouble().filter(t -> t.contains("\\password")).isPresent());
-  }
-
-  @Test
-  void aNewPrimaryInWhichNobodyCanLogInGetsThePasswordOfItsFile() throws Exception {
-    primary.execute("alter role " + ROLE + " password 'of-elsewhere'");
-    TestCluster.await().until(() -> !ScramSecret.fits(standby.sql(HASH), "pass:replication"));
-    standby.does(new Detach());
-    standby.does(new Promote(NINTH, 13, DurabilityRule.NONE_REQUIRED));
-    awaitPassword(standby, "pass:replication");
-  }
-
-  @Test
-  void databasesThatPrimacyUsesAreMadeAgain() throws Exception {
+  void onlyPrimacysOwnDatabaseIsMadeAgain() throws Exception {
     primary.does(new WriteMarker(EPOCH, primary.node, 1));
     TestCluster.await().until(() -> primary.primary().marker().equals(EPOCH));
     try (SuperuserSession other =
         SuperuserSession.open(primary.config, "app", TestServer.PATIENCE)) {
       other.execute("drop database primacy with (force)");
       other.execute("drop database postgres with (force)");
-      String missing = "select count(*) from pg_database where datname in ('primacy', 'postgres')";
-      TestCluster.await()
-          .until(() -> {
-            ObservedServer _ = primary.facts().server();
-            return other.one(missing, row -> row.getInt(1)) == 2;
-          });
+      other.execute(remedy(awaitTrouble("is missing or closed")));
     }
     // The marker was lost with its table, so the agent is to write it again.
     TestCluster.await()
@@ -198,6 +294,23 @@ class CatalogWatchIT {
               row -> row.getBoolean(1));
     }
     clients.removeLast().close();
+  }
+
+  private SuperuserSession sessionIn(String database) throws SQLException {
+    return SuperuserSession.open(primary.config, database, TestServer.PATIENCE);
+  }
+
+  private String awaitTrouble(String words) {
+    return TestCluster.await()
+        .until(() -> primary.facts().trouble().orElse(""), told -> told.contains(words));
+  }
+
+  private void awaitNoTrouble() {
+    TestCluster.await().until(() -> primary.facts().trouble(), Optional::isEmpty);
+  }
+
+  private static String remedy(String trouble) {
+    return trouble.substring(trouble.lastIndexOf(": ") + 2);
   }
 
   private void standbyLogsInAgain() throws Exception {

@@ -147,6 +147,7 @@ class DurabilityRuleLoadingIT {
 
   @Test
   void aMarkerWhoseWaitWasCancelledIsNotAcknowledged() throws Exception {
+    a.execute("alter database primacy set client_min_messages = error");
     a.does(load(1, b));
     b.does(new Stop());
     WriteMarker marker = new WriteMarker(new Epoch(3), a.node, 17);

@@ -130,13 +130,59 @@ class HostSettingsIT {
   }
 
   @Test
-  void alterSystemCannotMakeAServerUnreachable() throws Exception {
+  void aLineThatWouldTakeTheServerFromItsAgentStaysAndIsReported() throws Exception {
     execute(primary, "alter system set port = 1");
-    execute(primary, "alter system set wal_level = minimal");
-    TestCluster.await()
-        .until(() -> look(primary).config.directory().autoConf().value("port").isEmpty());
-    assertThat(primary.config.directory().autoConf().value("wal_level")).isEmpty();
-    assertThat(find(primary, Kind.CHANGED_BACK).orElseThrow().other()).isEqualTo("1");
+    primary.restartAgent();
+    assertThat(await(primary, Kind.PREVENTS_START).cause()).contains("postgresql.auto.conf:");
+    assertThat(primary.config.directory().autoConf().value("port")).hasValue("1");
+  }
+
+  @Test
+  void noServerStartsWithTheFilesOfAnother() throws Exception {
+    primary.does(new Stop());
+    primary.parameter("include_dir", "conf.d");
+    Path included = Files.createDirectory(primary.config.dataDir().resolve("conf.d"));
+    Files.writeString(included.resolve("a.conf"), "include 'more'\n");
+    Path more = included.resolve("more");
+    for (String line :
+        List.of(
+            "data_directory = '/other'",
+            "Data_Directory'/other' # x",
+            "hba_file '/other'",
+            "unix_socket_directories = ''",
+            "port 1",
+            "hot_standby = no",
+            "wal_level=minimal")) {
+      Files.writeString(more, "# first\n" + line);
+      primary.refuses(new StartDetached());
+      assertThat(primary.facts().trouble().orElseThrow()).as(line).contains(more + ":2 sets");
+    }
+    Files.writeString(
+        more,
+        "data_directory = '%s/'\nx.long = '%s'"
+            .formatted(primary.config.dataDir(), "x".repeat(20_000)));
+    primary.does(new StartDetached());
+  }
+
+  @Test
+  void aRemovedSettingThatWaitsForARestartIsNoUnreadableLine() throws Exception {
+    execute(primary, "alter system set recovery_target_action = promote");
+    primary.does(new Stop());
+    primary.does(new StartDetached());
+    execute(primary, "alter system reset recovery_target_action");
+    assertThat(await(primary, Kind.RESTART_PENDING).name()).isEqualTo("recovery_target_action");
+    assertThat(find(primary, Kind.UNREADABLE_SETTING)).isEmpty();
+  }
+
+  @Test
+  void sslAndARuleThatNeedsItApplyTogether() throws Exception {
+    // The setting is enough for the rule. The server only logs that it has no certificate.
+    primary.local.reconfigure(
+        primary.config.with(
+            with(primary, Map.of("ssl", "on")).parameters(),
+            List.of("hostssl all all 10.1.0.0/16 scram-sha-256")));
+    TestCluster.await().until(() -> look(primary).sql(RULES).equals("10.1.0.0"));
+    assertThat(find(primary, Kind.UNREADABLE_RULE)).isEmpty();
   }
 
   @Test

@@ -1,6 +1,7 @@
 package dev.primacy.cli.config;
 
 import dev.primacy.core.cluster.Address;
+import dev.primacy.postgres.ConfigurationFiles;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.LocalServerSettings.Admin;
 import dev.primacy.tls.CertificateRole;
@@ -66,6 +67,13 @@ final class PostgresSection {
             List.of(),
             LocalServerSettings.Initdb.DEFAULT,
             LocalServerSettings.Times.DEFAULT);
+    // Only check-config looks. An agent must start all the same, because its server may be running.
+    if (role == CertificateRole.OPERATOR && !dataDir.equals(SettingType.PATH.standIn())) {
+      for (String line : ConfigurationFiles.otherDataDirectories(config)) {
+        findings.add(
+            section.place("data_dir"), section.key("data_dir"), line, "or correct data_dir");
+      }
+    }
     section.reportUnknown();
     return new Server(config, address, replicationAddress);
   }

@@ -69,6 +69,10 @@ record ServerFindingText(String node, String restart) {
       case SERVER_FINDING_KIND_CHANGED_BACK ->
           "%s was changed to %s by hand, and Primacy has changed it back to %s"
               .formatted(f.getName(), value(f.getOther()), value(f.getValue()));
+      case SERVER_FINDING_KIND_PREVENTS_START ->
+          ("%s sets %s to '%s', but this node needs '%s'; PostgreSQL runs, but will not be started"
+                  + " again until you remove that line")
+              .formatted(f.getCause(), f.getName(), f.getValue(), f.getOther());
       case SERVER_FINDING_KIND_RAISED_TO_START ->
           "%s is %s instead of %s, because a standby must not have less than its primary had;"
                   .formatted(f.getName(), f.getValue(), value(f.getOther()))

@@ -23,6 +23,10 @@ public record ServerFinding(Kind kind, String name, String value, String other, 
     /** The setting was changed to {@code other} by hand, and the agent has changed it back. */
     CHANGED_BACK,
     /**
+     * The line {@code cause} says {@code value}. The agent starts no server without {@code other}.
+     */
+    PREVENTS_START,
+    /**
      * The server was started with more than {@code other}, the configured value, because a standby
      * cannot start with less than its primary had.
      */
