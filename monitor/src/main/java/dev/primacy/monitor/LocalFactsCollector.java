@@ -49,6 +49,7 @@ public final class LocalFactsCollector implements AutoCloseable {
   private final Runnable onServerEnd;
   private final LocalCommitProbe commits;
   private final OldestWal oldestWal;
+  private final SilentStandbys silent = new SilentStandbys();
   private final ClosedStandbyCheck closed;
   private @Nullable PostmasterWatch watch;
   private Lsn markerReadAt = Lsn.ZERO;
@@ -220,6 +221,11 @@ public final class LocalFactsCollector implements AutoCloseable {
     }
   }
 
+  /** Returns the walsenders of the last look through which a standby could count twice. */
+  public List<ServerState.Sender> mayCountTwice() {
+    return silent.mayCountTwice(notes.proven().map(p -> p.rule().required()).orElse(0));
+  }
+
   private void watch(Postmaster running) {
     if (watch == null || !watch.isFor(running)) {
       closeWatch();
@@ -232,7 +238,8 @@ public final class LocalFactsCollector implements AutoCloseable {
     twins.forget(timeline);
     Lsn flushed = WalEnd.flushed(instance.directory(), state);
     List<ObservedServer.Walsender> walsenders = new ArrayList<>();
-    for (ObservedServer.Walsender walsender : state.walsenders()) {
+    silent.see(state.walsenders(), System.nanoTime());
+    for (ObservedServer.Walsender walsender : silent.connected()) {
       walsenders.add(whole(flushed, state, walsender));
     }
     return new ObservedServer.Primary(

@@ -34,7 +34,15 @@ public record ServerState(
     Optional<Lsn> parkedAt,
     Optional<ReplayBlockReason> heldUp,
     Settings settings,
-    List<Walsender> walsenders) {
+    List<Sender> walsenders) {
+
+  /**
+   * A walsender with its process.
+   *
+   * @param lastReply changes with each reply of its client. It is a time by the client's clock
+   * @param synchronous whether its replies count for commits
+   */
+  public record Sender(int pid, String lastReply, boolean synchronous, Walsender row) {}
 
   /**
    * The settings that a new session would see.
@@ -76,6 +84,7 @@ public record ServerState(
       select s.*,
              case when not s.in_recovery then pg_current_wal_flush_lsn() end as flushed,
              w.streaming, w.heard, a.parked_at, a.held_up, a.receivers,
+             r.pid, coalesce(r.reply_time::text, '') as reply_time, r.sync_priority,
              r.application_name, r.state, r.write_lsn, r.flush_lsn, r.replay_lsn,
              extract(epoch from r.write_lag) * 1000 as write_lag,
              extract(epoch from r.flush_lag) * 1000 as flush_lag,
@@ -126,16 +135,16 @@ public record ServerState(
     return !settings.restoreCommand().isBlank();
   }
 
-  private record Row(ServerState state, Optional<Walsender> walsender) {}
+  private record Row(ServerState state, Optional<Sender> walsender) {}
 
   static ServerState read(SuperuserSession session) throws SQLException {
     List<Row> rows = session.query(SQL, ServerState::row);
-    List<Walsender> walsenders = new ArrayList<>();
+    List<Sender> walsenders = new ArrayList<>();
     rows.forEach(row -> row.walsender().ifPresent(walsenders::add));
     return rows.getLast().state().with(walsenders);
   }
 
-  private ServerState with(List<Walsender> found) {
+  private ServerState with(List<Sender> found) {
     return new ServerState(
         inRecovery,
         timeline,
@@ -170,7 +179,15 @@ public record ServerState(
             Settings.read(row),
             List.of());
     String name = row.getString("application_name");
-    return new Row(state, name == null ? Optional.empty() : Optional.of(walsender(row, name)));
+    return new Row(state, name == null ? Optional.empty() : Optional.of(sender(row, name)));
+  }
+
+  private static Sender sender(ResultSet row, String name) throws SQLException {
+    return new Sender(
+        row.getInt("pid"),
+        row.getString("reply_time"),
+        row.getInt("sync_priority") > 0,
+        walsender(row, name));
   }
 
   private static Walsender walsender(ResultSet row, String name) throws SQLException {

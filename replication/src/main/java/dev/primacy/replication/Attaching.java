@@ -143,10 +143,7 @@ final class Attaching {
     words.put("passfile", instance.config().passFile().toString());
     words.put("application_name", order.upstream().applicationName());
     words.put("gssencmode", "disable"); // saves a round trip if Kerberos is installed
-    // The primary drops the connection this soon after the standby has fallen silent. It is no
-    // setting of the server, because others need longer: a logical subscriber answers nothing while
-    // it applies a large transaction.
-    words.put("options", "-c wal_sender_timeout=2s");
+
     return new ConnInfo(words);
   }
 }

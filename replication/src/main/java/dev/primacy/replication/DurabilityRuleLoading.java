@@ -4,11 +4,15 @@ import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.monitor.WalEnd;
 import dev.primacy.postgres.Deadline;
+import dev.primacy.postgres.DurableFiles;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.Postmaster;
 import dev.primacy.postgres.SuperuserSession;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -74,6 +78,8 @@ final class DurabilityRuleLoading {
     if (instance.state().inRecovery()) {
       return Result.failed(EffectOutcome.failed("the server runs as a standby"));
     }
+    boolean mayAskTooFew = mayAskTooFew(rule, known);
+    Files.deleteIfExists(proofFile());
     instance.directory().noteRule();
     instance.directory().putStandbySignal();
     EffectOutcome loaded =
@@ -84,7 +90,7 @@ final class DurabilityRuleLoading {
                 deadline);
     SuperuserSession session = instance.session();
     if (loaded instanceof EffectOutcome.Done) {
-      loaded = prove(session, rule, known, deadline);
+      loaded = prove(session, rule, known, mayAskTooFew, deadline);
     }
     if (loaded instanceof EffectOutcome.Done && !OwnedSettings.filesAreGood(session)) {
       loaded =
@@ -96,6 +102,7 @@ final class DurabilityRuleLoading {
     }
     Lsn barrier = WalEnd.flushed(instance.directory(), instance.state());
     releaseWaiters(session, deadline);
+    noteProven(rule);
     return new Result(EffectOutcome.DONE, barrier);
   }
 
@@ -103,16 +110,21 @@ final class DurabilityRuleLoading {
       SuperuserSession session,
       DurabilityRule rule,
       Optional<DurabilityRule> known,
+      boolean mayAskTooFew,
       Deadline deadline)
       throws SQLException, IOException {
     Set<String> names = names(rule);
     // No view shows which W a walsender uses. Only a walsender that started after the reload
-    // certainly uses the new one.
-    boolean replace = known.isEmpty() || differsInNumber(known.get(), rule);
-    EffectOutcome senders =
-        replace
-            ? replace(session, deadline)
-            : awaitLoaded(session, names, changed(names(known.get()), names), deadline);
+    // certainly uses the new one. But a standby with a replay backlog takes long to connect again,
+    // so walsenders are replaced only if they may ask for too few standbys.
+    EffectOutcome senders;
+    if (mayAskTooFew) {
+      senders = replace(session, deadline);
+    } else if (known.isPresent()) {
+      senders = awaitLoaded(session, names, changed(names(known.get()), names), deadline);
+    } else {
+      senders = awaitNoOthers(session, names, deadline);
+    }
     boolean wasEmpty = known.isEmpty() || known.get().isAsync();
     return senders instanceof EffectOutcome.Done && wasEmpty && !rule.isAsync()
         ? new CheckpointerReload(instance).prove(deadline)
@@ -120,11 +132,51 @@ final class DurabilityRuleLoading {
   }
 
   /**
-   * Returns whether both rules require standbys but have a different W. After a rule with W = 0 no
-   * walsender can still use an old number.
+   * Returns whether a walsender may use a lower W than {@code rule}. Under a rule with W = 0 it
+   * releases no commit, so it never uses less than 1.
    */
-  private static boolean differsInNumber(DurabilityRule known, DurabilityRule rule) {
-    return !known.isAsync() && !rule.isAsync() && known.required() != rule.required();
+  private boolean mayAskTooFew(DurabilityRule rule, Optional<DurabilityRule> known)
+      throws SQLException, IOException {
+    if (known.isPresent()) {
+      return !known.get().isAsync() && known.get().required() < rule.required();
+    }
+    return rule.required() > 1
+        && !DurableFiles.read(proofFile())
+            .equals(
+                Optional.of(proof(rule.required(), instance.state().settings().standbyNames())));
+  }
+
+  /** Saves for the agent's next process that no walsender uses a lower W than {@code rule}. */
+  void noteProven(DurabilityRule rule) throws IOException {
+    if (rule.required() > 1) {
+      Files.writeString(proofFile(), proof(rule.required(), rule.standbyNames()));
+    }
+  }
+
+  private String proof(int required, String standbyNames) throws IOException {
+    return instance.postmaster().map(Postmaster::incarnation).orElse(0L)
+        + " "
+        + required
+        + " "
+        + standbyNames;
+  }
+
+  // It needs no sync, because it says nothing about a later start of the server.
+  private Path proofFile() {
+    return instance.config().stateDir().resolve("proven-rule");
+  }
+
+  /** Waits until only walsenders with these names can release commits. */
+  private static EffectOutcome awaitNoOthers(
+      SuperuserSession session, Set<String> names, Deadline deadline)
+      throws SQLException, IOException {
+    return EffectOutcome.doneIf(
+        deadline.await(
+            INTERVAL,
+            () ->
+                senders(session).stream()
+                    .allMatch(s -> s.priority() == 0 || names.contains(s.name()))),
+        "a walsender has not loaded the rule");
   }
 
   /**
@@ -164,13 +216,24 @@ final class DurabilityRuleLoading {
       // clones and logical subscribers keep their connections.
       if (sender.priority() > 0) {
         old.add(sender.pid());
-        session.execute("select pg_terminate_backend(" + sender.pid() + ")");
       }
     }
     return EffectOutcome.doneIf(
         deadline.await(
-            INTERVAL, () -> senders(session).stream().noneMatch(s -> old.contains(s.pid()))),
+            INTERVAL,
+            () -> {
+              old.retainAll(senders(session).stream().map(Sender::pid).toList());
+              for (int pid : old) {
+                end(session, pid);
+              }
+              return old.isEmpty();
+            }),
         "a walsender that may still use an old rule does not end");
+  }
+
+  /** Asks a walsender to end. If its client reads nothing, only a second request ends it. */
+  static void end(SuperuserSession session, int pid) throws SQLException {
+    session.execute("select pg_terminate_backend(pid) from pg_stat_replication where pid = " + pid);
   }
 
   /**

@@ -33,6 +33,7 @@ import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.Postmaster;
+import dev.primacy.postgres.ServerState;
 import dev.primacy.postgres.ServerStateLock;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -161,6 +162,9 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
           cloneSlots.keepOn(primary.flushed());
           settings.keep(primary);
           retention.keepOn(primary);
+          for (ServerState.Sender stale : look.mayCountTwice()) {
+            DurabilityRuleLoading.end(instance.session(), stale.pid());
+          }
           found = catalog.keepOn(notes.life());
           known = hostSettings.keep(facts);
         }
@@ -341,6 +345,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       // it.
       Lsn barrier = WalEnd.flushed(instance.directory(), promoting.state());
       notes.loaded(new IncarnationObservations.Proven(order.number(), order.rule(), barrier));
+      new DurabilityRuleLoading(instance).noteProven(order.rule());
     }
     return promoted;
   }

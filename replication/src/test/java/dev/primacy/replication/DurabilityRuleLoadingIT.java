@@ -56,6 +56,7 @@ class DurabilityRuleLoadingIT {
     freezeWalsender(b);
     LoadRule without = load(1, c);
     a.refuses(without);
+    a.refuses(without); // now without a known rule
     assertThat(a.sql("show synchronous_standby_names")).isEqualTo(without.rule().standbyNames());
     assertThat(a.primary().loaded()).isEmpty();
     a.signalAll(Libc.SIGCONT);
@@ -100,15 +101,19 @@ class DurabilityRuleLoadingIT {
   }
 
   @Test
-  void afterARestartOfTheAgentEverythingIsProvenAnew() throws Exception {
-    LoadRule rule = load(1, b, c);
-    a.does(rule);
+  void neitherARestartOfTheAgentNorALowerNumberEndsAStream() throws Exception {
     String before = a.sql(walsender(b));
+    for (LoadRule rule : List.of(load(2, b, c), load(1, b, c))) {
+      a.does(rule);
+      a.restartAgent();
+      assertThat(a.primary().loaded()).isEmpty();
+      a.does(rule);
+      assertThat(a.primary().hasLoaded(rule.number())).isTrue();
+      assertThat(a.sql(walsender(b))).isEqualTo(before);
+    }
     a.restartAgent();
-    assertThat(a.primary().loaded()).isEmpty();
-    a.does(rule);
-    assertThat(a.primary().hasLoaded(rule.number())).isTrue();
-    TestCluster.await().until(() -> !a.sql(walsender(b)).equals(before));
+    a.does(load(2, b, c));
+    assertThat(a.sql(walsender(b))).as("after a higher number").isNotEqualTo(before);
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.node.ContractWorld.Hold;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.ServerFinding;
@@ -50,7 +51,7 @@ class OtherToolsIT {
     cluster.close();
   }
 
-  /** A new agent ends the walsenders whose rule it cannot know. A backup is none of them. */
+  /** A new agent ends the walsenders that may use a lower W. A backup is none of them. */
   @Test
   void aBackupToolKeepsItsConnectionWhenTheAgentRestarts() throws Exception {
     LoadRule rule = new LoadRule(12, DurabilityRule.any(1, List.of(b.admission(101))));
@@ -66,7 +67,7 @@ class OtherToolsIT {
       String before = a.sql(backup);
       String replaced = a.sql(standby);
       a.restartAgent();
-      a.does(rule);
+      a.does(new LoadRule(13, DurabilityRule.any(2, rule.rule().syncStandbys())));
       TestCluster.await().until(() -> !List.of(replaced, "null").contains(a.sql(standby)));
       assertThat(a.sql(backup)).isEqualTo(before);
     } finally {
@@ -130,15 +131,20 @@ class OtherToolsIT {
     }
   }
 
-  /**
-   * The primary drops a silent standby after 2 s. A subscriber may be silent for longer, because it
-   * answers nothing while it applies a large transaction.
-   */
+  /** With WAL left to replay, PostgreSQL would not connect again. */
   @Test
-  void onlyStandbysAreDroppedAfterAShortSilence() throws Exception {
-    assertThat(a.sql("show wal_sender_timeout")).isEqualTo("1min");
-    b.signalAll(Libc.SIGSTOP);
-    TestCluster.await().until(() -> a.primary().walsender("b_101").isEmpty());
+  void aStalledStandbyCountsAsGoneButKeepsItsStream() throws Exception {
+    String walsender = "select max(pid) from pg_stat_replication where application_name = 'b_101'";
+    String before = a.sql(walsender);
+    try (HeldReplay replay = new HeldReplay()) {
+      replay.begin(Hold.DELAYED, b, a);
+      b.signalAll(Libc.SIGSTOP);
+      TestCluster.await().until(() -> a.primary().walsender("b_101").isEmpty());
+      b.signalAll(Libc.SIGCONT);
+
+      assertThat(a.sql(walsender)).isEqualTo(before);
+      TestCluster.await().until(() -> a.primary().walsender("b_101").isPresent());
+    }
   }
 
   /** Otherwise each {@code archive_timeout} would archive a whole WAL file for nothing. */

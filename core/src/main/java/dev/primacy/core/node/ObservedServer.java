@@ -117,6 +117,7 @@ public sealed interface ObservedServer {
    * @param standbyNames {@code synchronous_standby_names}, as a new session sees it
    * @param loaded the durability rule that was verified to be loaded since the agent started
    * @param marker the newest epoch whose marker was acknowledged under the loaded rule since then
+   * @param walsenders its walsenders, without those whose standby has fallen silent
    * @param commitWaitMillis how long a test commit of the agent, which needs no standby, has been
    *     waiting for this server's disk; 0 while none waits
    * @param checkpointed the number of the last ordered checkpoint that was completed since this

@@ -145,8 +145,8 @@ final class ObservationsByOthers {
         .filter(a -> isRecent(a.at()));
   }
 
-  // While a node is suspected, the others try again and again, and a live node sends something
-  // every second. Without this limit, an old observation would count for or against the node for
+  // While a node is suspected, the others try again and again, and a node with writes sends
+  // all the time. Without this limit, an old observation would count for or against the node for
   // ever.
   private boolean isRecent(MonoTime at) {
     return !at.isBefore(since) && now.since(at).compareTo(times.grace()) <= 0;

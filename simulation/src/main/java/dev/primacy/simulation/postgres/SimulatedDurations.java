@@ -10,7 +10,7 @@ package dev.primacy.simulation.postgres;
  * @param start from the start of a server to its first answer
  * @param retry between two connection attempts of a receiver
  * @param status between two replies of an idle receiver
- * @param senderTimeout after which a walsender gives up on a silent standby
+ * @param senderTimeout after which a silent standby counts as not connected
  * @param segmentBytes size of a WAL segment; the start of a stream is rounded down to it
  * @param polls how often an effect checks its condition before it fails
  * @param walKept how many bytes of flushed WAL a server keeps for its standbys

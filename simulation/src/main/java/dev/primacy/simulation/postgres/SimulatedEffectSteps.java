@@ -247,7 +247,9 @@ final class SimulatedEffectSteps {
     }
     // No view shows which W a walsender uses. Only a walsender that started after the reload is
     // certain to use the new one.
-    boolean replace = server.loadedNames().filter(known -> !isOtherNumber(known, names)).isEmpty();
+    boolean replace =
+        names.required() > 1
+            && server.loadedNames().filter(known -> !isHigherNumber(known, names)).isEmpty();
     boolean prove = host.rules().proveLoaded();
     return List.of(
         () ->
@@ -280,10 +282,10 @@ final class SimulatedEffectSteps {
             }));
   }
 
-  /** Whether W changes. After W = 0, no walsender can still use an old number. */
-  private static boolean isOtherNumber(
+  /** Whether W rises. After W = 0, no walsender can still use an old number. */
+  private static boolean isHigherNumber(
       SimulatedSyncStandbyNames known, SimulatedSyncStandbyNames next) {
-    return !known.asksNobody() && !next.asksNobody() && known.required() != next.required();
+    return !known.asksNobody() && !next.asksNobody() && known.required() < next.required();
   }
 
   private static boolean isLoaded(SimulatedInstance primary, SimulatedSyncStandbyNames names) {

@@ -192,6 +192,9 @@ final class SimulatedInstance {
   }
 
   void joined(SimulatedReplicationConnection link) {
+    List.copyOf(links).stream()
+        .filter(old -> old.standby().host() == link.standby().host() && old.isSilent())
+        .forEach(SimulatedReplicationConnection::endSender);
     links.add(link);
     disk.cloneSlots.remove(link.standby().host().id());
   }
@@ -201,7 +204,7 @@ final class SimulatedInstance {
   }
 
   boolean streamsTo(SimulatedHost standby) {
-    return links.stream().anyMatch(l -> l.standby().host() == standby);
+    return links.stream().anyMatch(l -> l.standby().host() == standby && !l.isSilent());
   }
 
   void endWalsenders() {

@@ -60,7 +60,7 @@ final class SimulatedReplicationConnection {
   void open() {
     reply();
     upstream.later(upstream.pace().step(), () -> streaming = true);
-    upstream.later(upstream.pace().senderTimeout(), this::watch);
+    upstream.later(timeout(), this::watch);
     standby.later(standby.pace().status(), this::status);
     if (hopeless) {
       standby.later(standby.pace().step() * 4, receiver::end);
@@ -158,15 +158,25 @@ final class SimulatedReplicationConnection {
     }
   }
 
+  /** Whether the primary's agent no longer reports this walsender. */
+  boolean isSilent() {
+    return upstream.host().clock().micros() - heardAt >= upstream.pace().senderTimeout();
+  }
+
+  /** PostgreSQL waits 60 s for a silent standby, and the agent 2 s. */
+  private long timeout() {
+    return 30 * upstream.pace().senderTimeout();
+  }
+
   private void watch() {
     long silent = upstream.host().clock().micros() - heardAt;
     if (!sending) {
       return;
     }
-    if (silent >= upstream.pace().senderTimeout()) {
+    if (silent >= timeout()) {
       endSender();
     } else {
-      upstream.later(upstream.pace().senderTimeout() - silent, this::watch);
+      upstream.later(timeout() - silent, this::watch);
     }
   }
 

@@ -191,6 +191,7 @@ public final class SimulatedServer implements LocalServer {
   private ObservedServer primary(SimulatedDataDirectory disk, SimulatedInstance instance) {
     Stream<Walsender> standbys =
         instance.links().stream()
+            .filter(l -> !l.isSilent())
             .map(l -> walsender(l.name(), l.isStreaming(), upTo(disk, l.flushed())));
     Stream<Walsender> strangers =
         instance.sync().strangers().stream().map(name -> walsender(name, true, disk.flushed.end()));

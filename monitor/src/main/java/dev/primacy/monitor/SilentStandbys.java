@@ -1,0 +1,72 @@
+package dev.primacy.monitor;
+
+import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.node.ObservedServer.Walsender;
+import dev.primacy.postgres.ServerState.Sender;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Finds the standbys that no longer reply to this primary. They are reported as not connected, but
+ * keep their connections.
+ *
+ * <p>A short {@code wal_sender_timeout} would find them too. But PostgreSQL connects again only
+ * when it has replayed all its WAL, so commits could wait for minutes after a stall of seconds.
+ */
+final class SilentStandbys {
+
+  /** Twice {@code wal_receiver_status_interval}. */
+  private static final Duration SILENT = Duration.ofSeconds(2);
+
+  /** Longer than a usual stall, and shorter than the restart of a host. */
+  private static final Duration MAY_CONNECT_AGAIN = Duration.ofSeconds(10);
+
+  private record Silence(Sender sender, Duration lasting) {}
+
+  private List<Silence> all = List.of();
+  private long lookedAt;
+
+  /** Takes one look at the walsenders into account. */
+  void see(List<Sender> senders, long nowNanos) {
+    Duration step =
+        Duration.ofNanos(Math.min(nowNanos - lookedAt, ObservedDuration.MOST_PER_LOOK.toNanos()));
+    lookedAt = nowNanos;
+    all = senders.stream().map(sender -> new Silence(sender, silence(sender, step))).toList();
+  }
+
+  private Duration silence(Sender sender, Duration step) {
+    return all.stream()
+        .filter(s ->
+            s.sender().pid() == sender.pid() && s.sender().lastReply().equals(sender.lastReply()))
+        .findFirst()
+        .map(s -> s.lasting().plus(step))
+        .orElse(Duration.ZERO);
+  }
+
+  /** The walsenders to report. A program that poses as a standby is never left out. */
+  List<Walsender> connected() {
+    return all.stream()
+        .filter(s -> s.lasting().compareTo(SILENT) < 0 || !s.sender().row().isServer())
+        .map(s -> s.sender().row())
+        .toList();
+  }
+
+  /**
+   * The silent walsenders that have confirmed WAL which fewer than {@code required} standbys hold.
+   * If their standby connected again, PostgreSQL would count it twice for that WAL.
+   */
+  List<Sender> mayCountTwice(int required) {
+    return all.stream()
+        .filter(s -> s.lasting().compareTo(MAY_CONNECT_AGAIN) >= 0)
+        .map(Silence::sender)
+        .filter(sender -> sender.synchronous() && holders(sender.row().flushed()) < required)
+        .toList();
+  }
+
+  private long holders(Lsn end) {
+    return all.stream()
+        .map(Silence::sender)
+        .filter(s -> s.synchronous() && !s.row().flushed().isBefore(end))
+        .count();
+  }
+}

@@ -1,0 +1,45 @@
+package dev.primacy.monitor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.node.ObservedServer.Lag;
+import dev.primacy.core.node.ObservedServer.Walsender;
+import dev.primacy.postgres.ServerState.Sender;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class SilentStandbysTest {
+
+  private final SilentStandbys standbys = new SilentStandbys();
+
+  @Test
+  void aStallOfThePrimarysOwnHostIsNoSilence() {
+    standbys.see(List.of(sender(1, 0, 100)), 0);
+    standbys.see(List.of(sender(1, 0, 100)), Duration.ofMinutes(1).toNanos());
+
+    assertThat(standbys.connected()).hasSize(1);
+  }
+
+  @Test
+  void aSilentStandbyCanCountTwiceOnlyForWalThatTooFewHold() {
+    Sender ahead = sender(1, 0, 200);
+    for (int look = 0; look <= 40; look++) {
+      assertThat(standbys.mayCountTwice(2)).isEmpty();
+      standbys.see(
+          List.of(ahead, sender(2, 0, 100), sender(3, look, 100)),
+          Duration.ofMillis(250L * look).toNanos());
+    }
+
+    assertThat(standbys.connected()).extracting(Walsender::applicationName).containsExactly("n3");
+    assertThat(standbys.mayCountTwice(1)).isEmpty();
+    assertThat(standbys.mayCountTwice(2)).containsExactly(ahead);
+  }
+
+  private static Sender sender(int pid, int reply, long flushed) {
+    Lsn end = new Lsn(flushed);
+    return new Sender(
+        pid, "reply " + reply, true, new Walsender("n" + pid, true, end, end, end, Lag.NONE));
+  }
+}
