@@ -53,7 +53,7 @@ groups:
         expr: max by (cluster) (primacy_cluster_failovers_left) == 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.cluster }} had too many failovers, no standby takes over: find the cause, then run primacy resume {{ $labels.cluster }}"
+          summary: "{{ $labels.cluster }} had many failovers in a row, and the next may wait up to a minute: run primacy history"
 
       - alert: PrimacyReplicationLag
         expr: max by (cluster, node) (primacy_node_lag_bytes{stage="replay"}) > 256 * 1024 * 1024

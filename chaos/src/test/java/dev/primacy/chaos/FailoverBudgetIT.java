@@ -21,8 +21,7 @@ class FailoverBudgetIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
   @Test
-  void afterTheLastFailoverOnlyTheSamePrimaryComesBackUntilAnOperatorAllowsMore()
-      throws SQLException {
+  void aCrashedPrimaryComesBackInPlaceAndALostHostIsReplacedAfterADelay() throws SQLException {
     AcknowledgedWriter writer = CLUSTER.startWriter();
     LocalCluster cluster = CLUSTER.cluster();
     NodeId first = cluster.primary();
@@ -44,12 +43,12 @@ class FailoverBudgetIT {
             LIMIT,
             s -> cluster(s).getWaiting() == NoActionReason.NO_ACTION_REASON_TOO_MANY_FAILOVERS);
     assertThat(cluster(held).getFailoverBudget().getPrimaryUp()).isFalse();
-    assertThat(cluster.primary()).isEqualTo(second);
+    assertThat(cluster(held).getFailoverBudget().getDelayLeftMillis()).isPositive();
 
-    assertThat(cluster.resumeFailovers()).isGreaterThanOrEqualTo(2);
     var _ =
         cluster.await("another primary", LIMIT, s -> isConfirmed(s, 4) && !isPrimary(s, second));
     assertThat(cluster.primary()).isNotEqualTo(second);
+    assertThat(cluster.resumeFailovers()).isGreaterThanOrEqualTo(3);
     cluster.startAgent(second);
     CLUSTER.requireAllRows(writer);
   }

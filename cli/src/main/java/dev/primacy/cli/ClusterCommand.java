@@ -101,9 +101,9 @@ final class ClusterCommand implements Runnable {
         names = "--max-failovers",
         paramLabel = "N",
         description = {
-          "How many automatic failovers are allowed in a row. After that, no standby takes over"
-              + " until you run `primacy resume`.",
-          "A primary that runs undisturbed for 10 minutes resets the count. Default: 5."
+          "How many automatic failovers in a row happen at once. After that, a failed primary"
+              + " gets up to a minute to come back.",
+          "A primary that lasts for 10 minutes resets the count. Default: 5."
         })
     private @Nullable Integer maxFailovers;
 

@@ -3,9 +3,11 @@ package dev.primacy.cli;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.cli.output.FailoverDelayText;
 import dev.primacy.cli.output.PlaygroundView;
 import dev.primacy.cli.output.TerminalCapabilities;
 import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.cluster.Policy;
 import dev.primacy.localcluster.Leftovers;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;
@@ -93,7 +95,8 @@ final class PlaygroundCommand implements Runnable {
   }
 
   private LocalClusterLayout.Wish wish(Path programs, OsUser user) {
-    return new LocalClusterLayout.Wish(where.directory(), programs, user, nodes, async);
+    return new LocalClusterLayout.Wish(
+        where.directory(), programs, user, nodes, async, Policy.Budget.DEFAULT.failovers(), false);
   }
 
   private void startAndWatch(Playground playground, LocalCluster cluster) {
@@ -126,6 +129,7 @@ final class PlaygroundCommand implements Runnable {
       shell.out().print(ALTERNATE_SCREEN);
     }
     EpochAnnouncer epochs = new EpochAnnouncer();
+    List<String> delays = List.of();
     while (!playground.isStopping()) {
       List<WriterLog.Failover> fresh = writer.fresh();
       List<String> restarted = playground.restartEnded(cluster);
@@ -134,10 +138,26 @@ final class PlaygroundCommand implements Runnable {
       } else {
         restarted.forEach(name -> print(name + " ended and was restarted"));
         epochs.fresh(cluster).forEach(this::print);
+        delays = announceDelays(cluster, delays);
         fresh.forEach(failover -> print("writer: " + PlaygroundView.sentence(failover, style)));
       }
       pause();
     }
+  }
+
+  /** Says what the next failure will lead to, if that has changed; returns what was said last. */
+  private List<String> announceDelays(LocalCluster cluster, List<String> said) {
+    List<String> now =
+        cluster.status().stream()
+            .flatMap(status -> status.getClustersList().stream())
+            .filter(c -> c.getFailoverBudget().getPrimaryUp())
+            .map(c -> FailoverDelayText.of(c.getName(), c.getPrimary(), c.getFailoverBudget()))
+            .findFirst()
+            .orElse(said);
+    if (!now.equals(said)) {
+      now.forEach(this::print);
+    }
+    return now;
   }
 
   private Optional<PlaygroundView> scene(LocalCluster cluster, WriterLog writer) {

@@ -7,13 +7,13 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** The {@code resume} command: allows automatic failovers again after too many in a row. */
+/** The {@code resume} command: ends the delay of failovers after many in a row. */
 @Command(
     name = "resume",
     mixinStandardHelpOptions = true,
     description = {
-      "Allows automatic failovers again after too many in a row.",
-      "First find out what crashed the primaries: it may crash the next one too.",
+      "Ends the delay of failovers after many in a row.",
+      "First find out why the primaries failed: the next one may fail too.",
       "You can safely repeat this command."
     })
 final class ResumeCommand implements Runnable {
@@ -43,9 +43,8 @@ final class ResumeCommand implements Runnable {
 
   private static String sentence(ResumeFailoversResponse answer) {
     return answer.getCounted() == 0
-        ? "%s: automatic failovers are allowed; there was nothing to reset"
-            .formatted(answer.getCluster())
-        : "%s: automatic failovers are allowed; their count was reset from %d to 0"
+        ? "%s: failovers are not delayed; there was nothing to reset".formatted(answer.getCluster())
+        : "%s: failovers are not delayed; their count was reset from %d to 0"
             .formatted(answer.getCluster(), answer.getCounted());
   }
 }

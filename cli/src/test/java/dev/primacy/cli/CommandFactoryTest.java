@@ -147,8 +147,8 @@ final class CommandFactoryTest {
     assertThat(out())
         .isEqualTo(
             """
-            orders: automatic failovers are allowed; their count was reset from 5 to 0
-            orders: automatic failovers are allowed; there was nothing to reset
+            orders: failovers are not delayed; their count was reset from 5 to 0
+            orders: failovers are not delayed; there was nothing to reset
             """);
   }
 

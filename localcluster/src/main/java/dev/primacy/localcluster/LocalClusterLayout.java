@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
  *
  * @param binDir the directory of PostgreSQL's programs
  * @param isAsync whether commits wait for no standby
- * @param maxFailovers how many automatic failovers are allowed in succession
+ * @param maxFailovers how many automatic failovers in succession have no delay
  * @param hasTls whether all connections are secured by certificates
  */
 public record LocalClusterLayout(
@@ -109,8 +109,8 @@ public record LocalClusterLayout(
   /**
    * The caller's choices for a local cluster.
    *
-   * @param maxFailovers how many automatic failovers are allowed in succession. By default there is
-   *     practically no limit, because a local cluster is there to be broken again and again
+   * @param maxFailovers how many automatic failovers in succession have no delay. By default there
+   *     is practically no limit, because a local cluster is there to be broken again and again
    * @param hasTls whether all connections are secured by certificates
    */
   public record Wish(

@@ -6,10 +6,7 @@ import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
 
-/**
- * Handles operators' orders to allow automatic failovers again, after the failover budget was
- * spent.
- */
+/** Handles operators' orders to end the delay of failovers, after the failover budget was spent. */
 final class ResumeFailoversHandler {
 
   private static final int MOST_TRIES = 5;

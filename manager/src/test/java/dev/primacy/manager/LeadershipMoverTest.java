@@ -147,7 +147,6 @@ final class LeadershipMoverTest {
             Optional.empty(),
             now(),
             new MonoTime(0),
-            Optional.empty(),
             new TreeMap<>(),
             Optional.empty(),
             Optional.empty(),

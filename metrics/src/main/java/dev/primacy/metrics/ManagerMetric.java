@@ -194,9 +194,8 @@ public enum ManagerMetric implements Metric {
       "primacy_cluster_failovers_left",
       GAUGE,
       LEADING_MANAGER,
-      "How many more automatic failovers may follow one another under the policy. At 0, no standby"
-          + " takes over by itself until `primacy resume`, or until a primary has served"
-          + " undisturbed for 10 minutes.",
+      "How many more automatic failovers in a row happen at once. At 0, a failed primary gets up"
+          + " to a minute to come back, until `primacy resume` or until a primary lasts 10 minutes.",
       "cluster"),
   CLUSTER_POLICY_REQUIRED(
       "primacy_cluster_policy_required_acknowledgements",

@@ -132,10 +132,7 @@ final class ScenarioDraft {
     return draft;
   }
 
-  /**
-   * A few scenarios have a small failover budget. There an operator allows further failovers after
-   * a while.
-   */
+  /** A few scenarios have a small failover budget. There failovers are delayed. */
   private Policy.Budget someBudget() {
     Dice own = new Dice(seed ^ 0x6C62272E07BB0142L);
     return own.chance(0.2)

@@ -47,20 +47,6 @@ final class SimulatedOperator {
     inject(new ReplicatedCommand.RemoveNode(dice.oneOf(List.copyOf(world.agents().keySet()))));
   }
 
-  /** Checks now and then whether the failover budget is used up, and allows further failovers. */
-  void allowFailovers() {
-    world
-        .clock()
-        .after(
-            dice.between(100_000, 2_000_000),
-            () -> {
-              if (world.raft().state().failoversLeft() <= 0) {
-                inject(new ReplicatedCommand.ResumeFailovers());
-              }
-              allowFailovers();
-            });
-  }
-
   /**
    * Orders a forced failover with the leader's figures, even while another operation is under way.
    */

@@ -91,9 +91,6 @@ final class World implements GlobalObserver {
     raft.watch();
     agents.values().forEach(SimulatedAgent::start);
     clients.start();
-    if (scenario.policy().budget().failovers() < Integer.MAX_VALUE) {
-      new SimulatedOperator(this).allowFailovers();
-    }
   }
 
   Controller newController(int applied, SortedMap<NodeId, NodeHighWaterMark> remembered) {

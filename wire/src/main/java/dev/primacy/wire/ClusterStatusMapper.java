@@ -12,9 +12,11 @@ import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.Reign;
 import dev.primacy.core.decision.ClusterView;
+import dev.primacy.core.decision.FailoverDelay;
 import dev.primacy.core.decision.FailoverReadiness;
 import dev.primacy.core.decision.NoActionReason;
 import dev.primacy.core.decision.StalledCommits;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedSet;
 
@@ -59,6 +61,14 @@ public final class ClusterStatusMapper {
         .setUsed(view.state().failovers())
         .setAllowed(budget.failovers())
         .setCalmMillis(budget.calm().toMillis())
+        .setCrashes(view.state().crashes())
+        .setSilenceDelayMillis(FailoverDelay.forSilence(view.state()).toMillis())
+        .setCrashDelayMillis(FailoverDelay.forCrash(view.state()).toMillis())
+        .setDelayLeftMillis(
+            FailoverDelay.left(view)
+                .filter(_ -> !view.isPrimaryUp())
+                .map(Duration::toMillis)
+                .orElse(0L))
         .setPrimaryUp(view.isPrimaryUp())
         .build();
   }

@@ -72,7 +72,7 @@ public final class CheckText {
       passed.add(
           name + "a failover would work now, " + (ready.isEmpty() ? "but slowly" : "to " + ready));
     }
-    SuspendedFailoversText.of(cluster.getName(), cluster.getPrimary(), cluster.getFailoverBudget())
+    FailoverDelayText.of(cluster.getName(), cluster.getPrimary(), cluster.getFailoverBudget())
         .forEach(line -> problems.add(name + line));
     PoolersText.summary(cluster).ifPresent(line -> passed.add(name + line));
     PoolersText.problems(cluster).forEach(line -> problems.add(name + line));

@@ -74,6 +74,7 @@ final class EnumText {
   static String of(Seen seen) {
     return switch (seen) {
       case SEEN_EXIT_REPORTED -> "the server has ended";
+      case SEEN_CLEAN_STOP_REPORTED -> "the server was shut down cleanly";
       case SEEN_RUNNING_REPORTED -> "the server runs";
       case SEEN_UNRESPONSIVE_REPORTED -> "the server does not answer its agent";
       case SEEN_COMMIT_STUCK -> "a test commit hangs on the server's disk";
@@ -139,8 +140,7 @@ final class EnumText {
       case NO_ACTION_REASON_AUTOMATION_OFF ->
           "the primary has failed, but automatic failover is switched off";
       case NO_ACTION_REASON_TOO_MANY_FAILOVERS ->
-          "the primary has failed again after too many automatic failovers, so no standby takes"
-              + " over";
+          "the primary has failed again; after so many failovers, it gets time to come back";
       case NO_ACTION_REASON_NO_NODE_TO_BOOTSTRAP ->
           "no agent has joined yet; start the agents: primacy agent";
       case NO_ACTION_REASON_BOOTSTRAPPING -> "the first primary is being created";

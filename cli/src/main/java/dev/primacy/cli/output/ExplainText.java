@@ -290,7 +290,7 @@ public final class ExplainText {
         .forEach(
             found -> title("problem", "%s: %s".formatted(found.getNode(), found.getProblem())));
     List<String> budget =
-        SuspendedFailoversText.of(answer.getCluster(), "the primary", answer.getFailoverBudget());
+        FailoverDelayText.of(answer.getCluster(), "the primary", answer.getFailoverBudget());
     if (!budget.isEmpty()) {
       title("failovers", budget.getFirst());
       budget.stream().skip(1).forEach(line -> lines.add("    " + line));

@@ -90,7 +90,7 @@ public final class StatusText {
               + " primacy explain --cluster "
               + cluster.getName());
     }
-    SuspendedFailoversText.of(cluster.getName(), cluster.getPrimary(), cluster.getFailoverBudget())
+    FailoverDelayText.of(cluster.getName(), cluster.getPrimary(), cluster.getFailoverBudget())
         .forEach(line -> lines.add("  " + style.paint(Tone.BAD, line)));
     if (cluster.getNodesCount() > 0) {
       Columns columns =
@@ -132,8 +132,13 @@ public final class StatusText {
     if (isSteady(cluster) && TakeoverText.isImpossible(cluster)) {
       return style.paint(Tone.BAD, TakeoverText.IMPOSSIBLE);
     }
+    if (isSteady(cluster) && EnumText.tone(cluster.getVerdict()) == Tone.BAD) {
+      return style.paint(Tone.BAD, "primary failed");
+    }
     boolean hasProblem =
-        cluster.getNodesList().stream().anyMatch(StatusText::runsWithTrouble)
+        EnumText.tone(cluster.getVerdict()) == Tone.UNSETTLED
+            || FailoverDelayText.isDelayed(cluster.getFailoverBudget())
+            || cluster.getNodesList().stream().anyMatch(StatusText::runsWithTrouble)
             || !PoolersText.problems(cluster).isEmpty();
     return isSteady(cluster) && hasProblem
         ? style.paint(Tone.BAD, NEEDS_ATTENTION)

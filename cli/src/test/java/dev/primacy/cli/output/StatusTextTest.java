@@ -15,6 +15,7 @@ import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.TakeoverObstacle;
+import dev.primacy.api.v1.Verdict;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -179,32 +180,40 @@ final class StatusTextTest {
   }
 
   @Test
-  void statusAndExplainSayWhyNoStandbyTakesOverAndWhatToType() {
+  void statusAndExplainSayHowLongAFailoverIsDelayed() {
     FailoverBudget.Builder budget =
-        FailoverBudget.newBuilder().setAllowed(5).setCalmMillis(600_000).setUsed(4);
+        FailoverBudget.newBuilder().setCalmMillis(600_000).setUsed(6).setPrimaryUp(true);
     ClusterStatus.Builder cluster = Answers.cluster().toBuilder().setFailoverBudget(budget);
     assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
         .noneMatch(l -> l.contains("resume"));
 
-    cluster.setFailoverBudget(budget.setUsed(5).setPrimaryUp(true));
+    cluster.setFailoverBudget(budget.setSilenceDelayMillis(10_000));
     assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
-        .contains(
-            "  5 automatic failovers in a row, and no primary ran for 10 min: probably the same query"
-                + " or fault crashes every primary",
-            "  writes continue, but if n2 fails, they stop until it is back: no standby takes over",
-            "  find the cause in the PostgreSQL logs of the failed primaries, then type: primacy"
-                + " resume orders");
+        .contains("  if n2 stops answering, writes wait 10 s before a standby takes over")
+        .noneMatch(l -> l.contains("steady") || l.contains("crash"));
+
+    cluster.setFailoverBudget(budget.setCrashes(5).setCrashDelayMillis(60_000));
+    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
+        .anyMatch(l -> l.contains("crashed or was killed 5 times"));
 
     ExplainResponse held =
         ExplainResponse.newBuilder()
             .setCluster("orders")
             .setWaiting(NoActionReason.NO_ACTION_REASON_TOO_MANY_FAILOVERS)
-            .setFailoverBudget(budget.setPrimaryUp(false))
+            .setFailoverBudget(budget.setPrimaryUp(false).setDelayLeftMillis(6500))
             .build();
     assertThat(ExplainText.of(held, TerminalCapabilities.PLAIN))
-        .contains(
-            "    writes are stopped until the failed primary is back; no acknowledged commit is lost")
-        .anyMatch(l -> l.endsWith("type: primacy resume orders"));
+        .anyMatch(l -> l.endsWith("a standby takes over in 7 s at the latest"))
+        .anyMatch(l -> l.endsWith("primacy resume orders"));
+  }
+
+  @Test
+  void aClusterWhosePrimaryIsInTroubleIsNotSteady() {
+    for (Verdict verdict : List.of(Verdict.VERDICT_FROZEN, Verdict.VERDICT_AGENT_SILENT)) {
+      ClusterStatus cluster = Answers.cluster().toBuilder().setVerdict(verdict).build();
+      assertThat(StatusText.of(cluster, TerminalCapabilities.PLAIN).getFirst())
+          .doesNotContain("steady");
+    }
   }
 
   @Test

@@ -53,6 +53,7 @@ final class StateCodec {
             .setOperation(write(state.operation()))
             .setLastGrant(state.lastGrant())
             .setFailovers(state.failovers())
+            .setCrashes(state.crashes())
             .setPolicy(SettingsCodec.write(state.policy()))
             .setLabels(SettingsCodec.write(state.labels()))
             .setRevision(state.revision());
@@ -77,6 +78,7 @@ final class StateCodec {
         nodes(state),
         state.getLastGrant(),
         state.getFailovers(),
+        state.getCrashes(),
         SettingsCodec.read(state.getPolicy()),
         SettingsCodec.read(state.getLabels()),
         state.getHistoryList().stream().map(StateCodec::read).toList(),

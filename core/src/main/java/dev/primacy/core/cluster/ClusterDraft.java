@@ -49,6 +49,7 @@ final class ClusterDraft {
   private Nodes nodes;
   private long lastGrant;
   private int failovers;
+  private int crashes;
   private final List<OperationRecord> history;
 
   ClusterDraft(ClusterState before, long index, RaftLogSafetyRuleSwitches rules) {
@@ -63,6 +64,7 @@ final class ClusterDraft {
     nodes = before.nodes();
     lastGrant = before.lastGrant();
     failovers = before.failovers();
+    crashes = before.crashes();
     history = new ArrayList<>(before.history());
   }
 
@@ -140,8 +142,11 @@ final class ClusterDraft {
     // A forced failover covers one epoch only: the operator must accept a loss again for the next.
     Optional<ForcedFailover> still =
         rules.forcedOnce() || history.isEmpty() ? Optional.empty() : history.getLast().forced();
-    // If the last epoch ended without a choice, this one is another attempt at the same failover.
-    failovers += operation instanceof ChoosingPrimary ? 0 : 1;
+    // If the last epoch was not confirmed, this one is another attempt at the same failover.
+    if (!(operation instanceof ChoosingPrimary || operation instanceof Promoting)) {
+      failovers++;
+      crashes += c.cause().isCrash() ? 1 : 0;
+    }
     epoch = c.epoch();
     operation = new ChoosingPrimary(c.cause(), index, Optional.empty(), still);
     nodes = nodes.each(Node::withoutRights);
@@ -168,7 +173,7 @@ final class ClusterDraft {
     long generations = Math.max(1, c.generation().number() - generation.number());
     generation = c.generation();
     lastGrant += generations * ADMISSIONS_LEFT_FREE;
-    failovers = 0; // an operator has just looked at this cluster
+    resumeFailovers(); // an operator has just looked at this cluster
     if (c.gone().isEmpty() || !before.hasHadPrimary()) {
       return;
     }
@@ -279,6 +284,7 @@ final class ClusterDraft {
 
   void resumeFailovers() {
     failovers = 0;
+    crashes = 0;
   }
 
   private SyncStandbyGrant grant(NodeId id) {
@@ -307,6 +313,7 @@ final class ClusterDraft {
         nodes,
         lastGrant,
         failovers,
+        crashes,
         before.policy(),
         before.labels(),
         history,

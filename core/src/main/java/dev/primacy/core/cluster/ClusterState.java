@@ -41,8 +41,9 @@ import java.util.OptionalLong;
  * @param epoch the newest epoch that was begun
  * @param reigns the last confirmed reign and each one chosen since, oldest first
  * @param lastGrant the highest grant number given; none is ever given twice
- * @param failovers the number of automatic failovers in succession; an undisturbed primary or an
+ * @param failovers the number of automatic failovers in succession; a primary that lasts or an
  *     operator sets it back to 0 (see {@link Policy.Budget})
+ * @param crashes how many of these failovers followed a crash of the server
  * @param history past and present operations, newest last
  * @param revision the log index of the last change, numbered by {@link RecoveryGeneration#numberOf}
  */
@@ -56,6 +57,7 @@ public record ClusterState(
     Nodes nodes,
     long lastGrant,
     int failovers,
+    int crashes,
     Policy policy,
     ClusterLabels labels,
     List<OperationRecord> history,
@@ -75,6 +77,7 @@ public record ClusterState(
         new Created(),
         List.of(),
         Nodes.NONE,
+        0,
         0,
         0,
         policy,
@@ -107,10 +110,7 @@ public record ClusterState(
         && reigns.stream().filter(r -> r.primary().equals(primary)).anyMatch(Reign::mayBeAsync);
   }
 
-  /**
-   * How many more automatic failovers the policy's budget allows. At 0, the next one may only bring
-   * back the same primary. Below 0, the last one did so.
-   */
+  /** How many more automatic failovers happen without a delay; may be negative. */
   public int failoversLeft() {
     return policy.budget().failovers() - failovers;
   }
@@ -137,6 +137,7 @@ public record ClusterState(
         nodes,
         lastGrant,
         failovers,
+        crashes,
         policy,
         labels,
         history.subList(Math.max(0, history.size() - count), history.size()),

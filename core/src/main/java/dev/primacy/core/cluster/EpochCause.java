@@ -8,4 +8,13 @@ public record EpochCause(NodeId node, Verdict verdict, List<Observation> evidenc
   public EpochCause {
     evidence = List.copyOf(evidence);
   }
+
+  /** Whether the server ended without a clean stop, on a host that still runs. */
+  public boolean isCrash() {
+    return has(Observation.Seen.EXIT_REPORTED) && !has(Observation.Seen.CLEAN_STOP_REPORTED);
+  }
+
+  private boolean has(Observation.Seen seen) {
+    return evidence.stream().anyMatch(observation -> observation.seen() == seen);
+  }
 }

@@ -11,6 +11,8 @@ public record Observation(String observer, Seen seen, long millisAgo) {
   /** The kinds of observation. */
   public enum Seen {
     EXIT_REPORTED,
+    /** The exit was no crash: somebody shut the server down. */
+    CLEAN_STOP_REPORTED,
     RUNNING_REPORTED,
     AGENT_SILENT,
     MEMORY_LOST,

@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param lossBoundBytes with W = 0, the most WAL that an automatic failover may lose
  * @param lease the lease without which a primary with W = 0 stops itself. If empty, it goes on, and
  *     only its own agent can report that it is down
- * @param budget how many automatic failovers are allowed in succession
+ * @param budget how many automatic failovers in succession happen without a delay
  * @param isolationLimit how long a primary still serves reads while it reaches neither a manager
  *     nor enough standbys to acknowledge a commit. It may have been replaced. Empty means forever
  */
@@ -133,21 +133,36 @@ public record Policy(
   }
 
   /**
-   * Limits how many nodes one fault can take down. If a query crashes the server, its application
-   * retries it on each new primary, and each failover only takes down the next node.
+   * Says when failovers that follow one another are slowed down.
    *
-   * @param failovers how many automatic failovers are allowed in succession; after that, only the
-   *     same node may become primary again until an operator allows more
-   * @param calm how long a primary must serve undisturbed to end the succession
+   * @param failovers how many automatic failovers in succession happen without a delay
+   * @param calm how long a primary must last to end the succession
    */
   public record Budget(int failovers, Duration calm) {
 
     public static final Budget DEFAULT = new Budget(5, Duration.ofMinutes(10));
 
+    private static final Duration FIRST_DELAY = Duration.ofSeconds(5);
+    private static final Duration LONGEST_DELAY = Duration.ofMinutes(1);
+
     public Budget {
       if (failovers < 1 || !calm.isPositive()) {
         throw new IllegalArgumentException(failovers + " failovers, calm after " + calm);
       }
+    }
+
+    /** The delay after so many failovers. It doubles with each one beyond the budget. */
+    public Duration delayAfter(int count) {
+      if (count < failovers) {
+        return Duration.ZERO;
+      }
+      Duration doubled = FIRST_DELAY.multipliedBy(1L << Math.min(count - failovers, 10));
+      return doubled.compareTo(longestDelay()) < 0 ? doubled : longestDelay();
+    }
+
+    /** A minute, but no longer than failovers are remembered. */
+    public Duration longestDelay() {
+      return calm.compareTo(LONGEST_DELAY) < 0 ? calm : LONGEST_DELAY;
     }
   }
 

@@ -163,7 +163,7 @@ public final class Controller {
   private List<ControllerOutput> next(MonoTime now) {
     List<ControllerOutput> outputs = new ArrayList<>();
     ClusterView view = view(now);
-    watch.suspect(view.judgement(), state, now);
+    watch.suspect(view.judgement(), now);
     sayVerdict(view, outputs);
     if (term.isPresent()) {
       proof

@@ -63,7 +63,7 @@ final class ManagerObservations {
   private Optional<UnacknowledgedWal> unacknowledged = Optional.empty();
   private Optional<MonoTime> suspectedSince = Optional.empty();
   private Optional<MonoTime> operationSince = Optional.empty();
-  private Optional<MonoTime> undisturbedSince = Optional.empty();
+
   private Optional<PrimaryWalSample> sample = Optional.empty();
   private PhaseTimes marks = PhaseTimes.none();
 
@@ -132,7 +132,6 @@ final class ManagerObservations {
     claims.keepThoseOf(to);
     if (!from.operation().equals(to.operation())) {
       operationSince = Optional.of(now);
-      undisturbedSince = Optional.empty();
       missingSince.clear();
       shortSince = Optional.empty();
       switch (to.operation()) {
@@ -157,11 +156,7 @@ final class ManagerObservations {
     marks = marks.mark(phase, now);
   }
 
-  void suspect(VerdictWithEvidence judgement, ClusterState state, MonoTime now) {
-    undisturbedSince =
-        state.operation() instanceof Steady && judgement.verdict() == Verdict.HEALTHY
-            ? Optional.of(undisturbedSince.orElse(now))
-            : Optional.empty();
+  void suspect(VerdictWithEvidence judgement, MonoTime now) {
     if (judgement.isUnsuspicious()) {
       suspectedSince = Optional.empty();
     } else if (suspectedSince.isEmpty()) {
@@ -209,7 +204,6 @@ final class ManagerObservations {
         suspectedSince,
         now,
         operationSince.get(),
-        undisturbedSince,
         missingSince,
         shortSince,
         unacknowledged,

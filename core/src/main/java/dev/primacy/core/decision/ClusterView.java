@@ -34,8 +34,6 @@ import java.util.TreeMap;
  * @param suspectedSince since when the primary has been suspected without a break; empty while it
  *     is not
  * @param operationSince when this manager first saw the current operation
- * @param undisturbedSince since when this manager has seen the confirmed primary healthy without a
- *     break; empty while it is not
  * @param missingSince for each grant in the newest durability rule without a walsender, since when
  * @param shortSince since when fewer standbys have had a walsender than the newest durability rule
  *     requires; empty while there are enough
@@ -57,7 +55,6 @@ public record ClusterView(
     Optional<MonoTime> suspectedSince,
     MonoTime now,
     MonoTime operationSince,
-    Optional<MonoTime> undisturbedSince,
     SortedMap<SyncStandbyGrant, MonoTime> missingSince,
     Optional<MonoTime> shortSince,
     Optional<UnacknowledgedWal> unacknowledged,

@@ -66,16 +66,12 @@ final class Failover {
   }
 
   /**
-   * Resets the count of automatic failovers once the primary has been healthy for long enough. That
-   * shows that no fault follows the primary from node to node.
+   * Resets the count of automatic failovers once a primary has lasted long enough. A stall that it
+   * survived does not matter: on hosts that often stall, the count would never be reset.
    */
   private static Decision serve(ClusterView view) {
     ClusterState state = view.state();
-    boolean calm =
-        view.undisturbedSince()
-            .map(view.now()::since)
-            .filter(time -> time.compareTo(state.policy().budget().calm()) >= 0)
-            .isPresent();
+    boolean calm = view.operationLasts(state.policy().budget().calm());
     return calm && state.failovers() > 0
         ? new Commit(new ResumeFailovers())
         : new Hold(NoActionReason.PRIMARY_HEALTHY);
@@ -99,8 +95,7 @@ final class Failover {
       return new Hold(NoActionReason.NOBODY_COULD_REPLACE_IT);
     }
     NodeId lost = view.state().reigns().getLast().primary();
-    if (view.state().failoversLeft() <= 0
-        && conceivable.stream().noneMatch(r -> r.node().equals(lost))) {
+    if (FailoverDelay.left(view).isPresent()) {
       return new Hold(NoActionReason.TOO_MANY_FAILOVERS);
     }
     EpochCause cause = new EpochCause(lost, verdict, evidence);
@@ -114,8 +109,11 @@ final class Failover {
       return new Hold(election.reason());
     }
     PrimaryChoice choice = election.choice().get();
-    if (onlyPermittedPrimary(view, begun)
-        .filter(lost -> !lost.equals(choice.candidate()))
+    // If the crashed primary is a candidate and still not the choice, waiting would change nothing.
+    if (FailoverDelay.restarting(view, begun)
+        .filter(lost ->
+            !lost.equals(choice.candidate())
+                && candidates.stream().noneMatch(c -> c.node().equals(lost)))
         .isPresent()) {
       return new Hold(NoActionReason.TOO_MANY_FAILOVERS);
     }
@@ -130,18 +128,6 @@ final class Failover {
       return new Hold(NoActionReason.WAITING_FOR_TARGET);
     }
     return new Commit(new Choose(view.state().epoch(), choice));
-  }
-
-  /**
-   * Returns the lost primary if the budget for automatic failovers is spent: then only that node
-   * may become primary again. The fault that crashed it would crash the next node as well. An
-   * operator's order is exempt from the budget.
-   */
-  static Optional<NodeId> onlyPermittedPrimary(ClusterView view, ChoosingPrimary begun) {
-    boolean ordered = begun.preferred().isPresent() || begun.forced().isPresent();
-    return !ordered && view.state().failoversLeft() < 0
-        ? Optional.of(begun.cause().node())
-        : Optional.empty();
   }
 
   /**

@@ -23,7 +23,7 @@ public enum NoActionReason {
   NODE_CLAIMED_TWICE,
   NOBODY_COULD_REPLACE_IT,
   AUTOMATION_OFF,
-  /** The failover budget is spent: only an operator can allow another primary. */
+  /** After many failovers in a row, the next one waits: see {@link FailoverDelay}. */
   TOO_MANY_FAILOVERS,
   NO_NODE_TO_BOOTSTRAP,
   BOOTSTRAPPING,

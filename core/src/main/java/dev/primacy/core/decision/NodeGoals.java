@@ -140,7 +140,7 @@ public final class NodeGoals {
   private static boolean isNeeded(ClusterView view, ChoosingPrimary begun) {
     if (begun
         .preferred()
-        .or(() -> Failover.onlyPermittedPrimary(view, begun))
+        .or(() -> FailoverDelay.restarting(view, begun))
         .filter(view.state().reigns().getLast().primary()::equals)
         .isPresent()) {
       return true;

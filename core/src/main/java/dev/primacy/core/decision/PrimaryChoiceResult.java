@@ -136,7 +136,7 @@ record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason reason
         CandidateRanking.of(
             view.state(),
             candidates,
-            begun.preferred().or(() -> Failover.onlyPermittedPrimary(view, begun)),
+            begun.preferred().or(() -> FailoverDelay.restarting(view, begun)),
             view.rules().highestIsChosen());
     if (ranking.best().isEmpty()) {
       return new PrimaryChoiceResult(

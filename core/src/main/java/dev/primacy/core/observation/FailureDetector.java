@@ -109,6 +109,11 @@ public final class FailureDetector {
             .map(since -> judgeUnresponsive(since, own, witnesses(node, since)))
             .orElse(new VerdictWithEvidence(Verdict.SUSPECTED, own));
       }
+      case ObservedServer.Down down when down.end().isPresent() ->
+          VerdictWithEvidence.of(
+              Verdict.CRASHED,
+              byAgent(node, sight, Seen.EXIT_REPORTED),
+              byAgent(node, sight, Seen.CLEAN_STOP_REPORTED));
       // The server has stopped being primary, for whatever reason, and always restarts as a
       // standby.
       case ObservedServer.Down _, ObservedServer.Standby _ ->

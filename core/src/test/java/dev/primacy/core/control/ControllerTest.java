@@ -342,21 +342,6 @@ final class ControllerTest {
         .containsExactly("SUSPECTED 0", "BEGUN 30");
   }
 
-  /**
-   * Ten minutes in which this manager was frozen must not count as ten minutes of healthy service.
-   */
-  @Test
-  void aPrimaryIsUndisturbedOnlySinceItWasLastHealthyAgain() {
-    reportAll();
-    MonoTime first = now;
-    tick(500);
-    assertThat(controller.view(now).undisturbedSince()).hasValue(first);
-    tick(10_000);
-    assertThat(controller.view(now).undisturbedSince()).isEmpty();
-    reportAll();
-    assertThat(controller.view(now).undisturbedSince()).hasValue(now);
-  }
-
   @Test
   void aClusterThatIsNotFoundedSuspectsNobody() {
     controller = new Controller(aCluster(Policy.ASYNC).state(), 3, new TreeMap<>());

@@ -7,6 +7,9 @@ import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.EpochCause;
+import dev.primacy.core.cluster.Observation;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.Policy.Budget;
 import dev.primacy.core.cluster.PromotionPriority;
@@ -18,6 +21,7 @@ import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.node.Goal;
 import dev.primacy.core.node.ObservedServer;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -25,10 +29,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests that a query which crashes the server cannot take down one primary after another. */
+/** Tests that failovers in a row are slowed down, and never wait for an operator. */
 final class FailoverBudgetTest {
 
   private static final String HOLD = "TOO_MANY_FAILOVERS";
+  private static final Observation EXIT =
+      new Observation("agent", Observation.Seen.EXIT_REPORTED, 0);
   private static final Budget ONE = new Budget(1, Duration.ofMinutes(10));
   private static final Budget TWO = new Budget(2, Duration.ofMinutes(10));
 
@@ -41,23 +47,37 @@ final class FailoverBudgetTest {
   static Stream<Arguments> replacesAPrimaryOnlyWithinTheBudget() {
     return Stream.of(
         arguments("the first crash is answered by a failover", crashed(trio(ONE)), "begin 2: a"),
+        arguments("a lost host is waited for", gone(failedOver(ONE), 4999), HOLD),
+        arguments("but only for the delay", gone(failedOver(ONE), 5000), "begin 3: b"),
+        arguments("and not within the budget", gone(failedOver(TWO), 0), "begin 3: b"),
         arguments(
-            "the second is not: nothing says that the old primary can come back",
-            crashed(failedOver(ONE)).silent("b", 60_000),
-            HOLD),
-        arguments(
-            "with a larger budget it is",
-            crashed(failedOver(TWO)).silent("b", 60_000),
+            "a hung disk is replaced after the delay too",
+            failedOver(ONE).given(v -> v.judged(Verdict.STORAGE_HUNG).suspectedFor(5000)),
             "begin 3: b"),
         arguments(
-            "its agent answers and can start it again: an epoch begins for it alone",
+            "a crashed server does not wake up",
             crashed(failedOver(ONE)).sees("b", new ObservedServer.Down(false)),
             "begin 3: b"),
         arguments(
-            "an operator has allowed more",
-            crashed(failedOver(ONE).apply(new ReplicatedCommand.ResumeFailovers()))
-                .silent("b", 60_000),
+            "an operator ends the delay",
+            gone(failedOver(ONE).apply(new ReplicatedCommand.ResumeFailovers()), 0),
             "begin 3: b"));
+  }
+
+  @Test
+  void theDelayDoublesUpToAMinute() {
+    assertThat(Stream.of(4, 5, 6, 7, 8, 9, 69).map(n -> Budget.DEFAULT.delayAfter(n).toSeconds()))
+        .containsExactly(0L, 5L, 10L, 20L, 40L, 60L, 60L);
+  }
+
+  @Test
+  void aCleanStopIsNoCrashAndAFailedPromotionNoFurtherFailover() {
+    Observation clean = new Observation("agent", Observation.Seen.CLEAN_STOP_REPORTED, 0);
+    ClusterState state =
+        begin(trio(ONE), EXIT, clean).choosePromotion("b", "1:100", "c", 1).begin().view().state();
+
+    assertThat(state.failovers()).isOne();
+    assertThat(state.crashes()).isZero();
   }
 
   @ParameterizedTest(name = "{0}")
@@ -70,6 +90,21 @@ final class FailoverBudgetTest {
   static Stream<Arguments> bringsBackTheSamePrimaryWhenTheBudgetIsSpent() {
     return Stream.of(
         arguments("the standby alone could go on, and must not", lostAgain(ONE), HOLD),
+        arguments("its host is gone too", after(5000, lostAgain(ONE)), "choose c"),
+        arguments(
+            "it may still start",
+            after(59_999, lostAgain(ONE).sees("b", new ObservedServer.Down(false))),
+            HOLD),
+        arguments(
+            "it does not start",
+            after(60_000, lostAgain(ONE).sees("b", new ObservedServer.Down(false))),
+            "choose c"),
+        arguments(
+            "its data are gone", lostAgain(ONE).sees("b", new ObservedServer.Absent()), "choose c"),
+        arguments(
+            "the earlier failover followed no crash",
+            lostAgain(takenOver(begin(trio(ONE)))),
+            "choose c"),
         arguments("within the budget it does", lostAgain(TWO), "choose c"),
         arguments(
             "the old primary has started again: it is the one",
@@ -86,7 +121,7 @@ final class FailoverBudgetTest {
         arguments(
             "it has lost what a standby holds: no acknowledged commit is given up for the budget",
             recruited(lostAgain(ONE), "b", "2:110"),
-            HOLD),
+            "choose c"),
         arguments(
             "an operator lets it go on in the middle of it",
             lostAgain(ONE).apply(new ReplicatedCommand.ResumeFailovers()),
@@ -109,16 +144,16 @@ final class FailoverBudgetTest {
   }
 
   @Test
-  void countsFromZeroAgainOnceAPrimaryHasServedUndisturbed() {
+  void countsFromZeroAgainOnceAPrimaryHasLasted() {
     ClusterBuilder served = failedOver(ONE).given(v -> v.judged(Verdict.HEALTHY));
-    assertThat(said(served.given(v -> v.undisturbedFor(599_999)))).isEqualTo("PRIMARY_HEALTHY");
-    assertThat(said(served.given(v -> v.undisturbedFor(600_000)))).isEqualTo("ResumeFailovers[]");
+    assertThat(said(served.given(v -> v.operationMillis(599_999)))).isEqualTo("PRIMARY_HEALTHY");
+    assertThat(said(served.given(v -> v.operationMillis(600_000)))).isEqualTo("ResumeFailovers[]");
   }
 
   @Test
   void logsNothingWhereNoFailoverIsCounted() {
     ClusterBuilder quiet =
-        trio(ONE).given(v -> v.judged(Verdict.HEALTHY)).given(v -> v.undisturbedFor(600_000));
+        trio(ONE).given(v -> v.judged(Verdict.HEALTHY)).given(v -> v.operationMillis(600_000));
     assertThat(said(quiet)).isEqualTo("PRIMARY_HEALTHY");
   }
 
@@ -130,14 +165,34 @@ final class FailoverBudgetTest {
   }
 
   private static ClusterBuilder crashed(ClusterBuilder cluster) {
-    return cluster.given(v -> v.judged(Verdict.CRASHED));
+    return cluster.given(v -> v.judged(Verdict.CRASHED, EXIT).suspectedFor(0));
+  }
+
+  private static ClusterBuilder gone(ClusterBuilder cluster, long millis) {
+    return cluster
+        .silent("b", 60_000)
+        .given(v -> v.judged(Verdict.UNREACHABLE).suspectedFor(millis));
+  }
+
+  private static ClusterBuilder after(long millis, ClusterBuilder cluster) {
+    return cluster.given(v -> v.operationMillis(millis));
+  }
+
+  private static ClusterBuilder begin(ClusterBuilder cluster, Observation... evidence) {
+    ClusterState state = cluster.view().state();
+    EpochCause cause =
+        new EpochCause(state.primary().orElseThrow(), Verdict.CRASHED, List.of(evidence));
+    return cluster.apply(new ReplicatedCommand.BeginEpoch(state.epoch().next(), cause));
   }
 
   /** Node b has taken over from a, which stays away. Node c follows b. */
   private static ClusterBuilder failedOver(Budget budget) {
-    return trio(budget)
+    return takenOver(begin(trio(budget), EXIT));
+  }
+
+  private static ClusterBuilder takenOver(ClusterBuilder begun) {
+    return begun
         .silent("a", 60_000)
-        .begin()
         .candidate("b", "1:100")
         .candidate("c", "1:100")
         .choosePromotion("b", "1:100", "c", 1)
@@ -148,7 +203,11 @@ final class FailoverBudgetTest {
 
   /** Node b is lost as well, and c is a failover candidate. */
   private static ClusterBuilder lostAgain(Budget budget) {
-    return recruited(failedOver(budget).silent("b", 60_000).begin(), "c", "2:120");
+    return lostAgain(failedOver(budget));
+  }
+
+  private static ClusterBuilder lostAgain(ClusterBuilder cluster) {
+    return recruited(begin(cluster.silent("b", 60_000), EXIT), "c", "2:120");
   }
 
   private static ClusterBuilder recruited(ClusterBuilder cluster, String node, String position) {

@@ -182,6 +182,7 @@ public final class ClusterBuilder {
             state.nodes(),
             state.lastGrant(),
             state.failovers(),
+            state.crashes(),
             state.policy(),
             state.labels(),
             state.history(),

@@ -35,7 +35,7 @@ public final class ViewBuilder {
   private VerdictWithEvidence judgement = new VerdictWithEvidence(Verdict.HEALTHY, List.of());
   private long operationMillis;
   private Optional<MonoTime> suspectedSince = Optional.empty();
-  private Optional<MonoTime> undisturbedSince = Optional.empty();
+
   private final SortedMap<SyncStandbyGrant, MonoTime> missingSince = new TreeMap<>();
   private Optional<MonoTime> shortSince = Optional.empty();
   private Optional<UnacknowledgedWal> unacknowledged = Optional.empty();
@@ -67,12 +67,6 @@ public final class ViewBuilder {
   /** This manager first saw the current operation this long ago. */
   public ViewBuilder operationMillis(long millis) {
     operationMillis = millis;
-    return this;
-  }
-
-  /** The primary has been healthy for this long. */
-  public ViewBuilder undisturbedFor(long millis) {
-    undisturbedSince = Optional.of(NOW.minusMillis(millis));
     return this;
   }
 
@@ -163,7 +157,6 @@ public final class ViewBuilder {
         suspectedSince,
         NOW,
         NOW.minusMillis(operationMillis),
-        undisturbedSince,
         missingSince,
         shortSince,
         unacknowledged,
