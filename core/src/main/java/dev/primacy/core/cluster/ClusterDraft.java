@@ -143,7 +143,10 @@ final class ClusterDraft {
     Optional<ForcedFailover> still =
         rules.forcedOnce() || history.isEmpty() ? Optional.empty() : history.getLast().forced();
     // If the last epoch was not confirmed, this one is another attempt at the same failover.
-    if (!(operation instanceof ChoosingPrimary || operation instanceof Promoting)) {
+    // Only a further crash counts then.
+    if (operation instanceof Promoting
+        ? c.cause().isCrash()
+        : !(operation instanceof ChoosingPrimary)) {
       failovers++;
       crashes += c.cause().isCrash() ? 1 : 0;
     }

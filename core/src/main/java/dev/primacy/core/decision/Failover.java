@@ -202,7 +202,11 @@ final class Failover {
     }
     List<Observation> failure = failure(view, reign);
     if (!failure.isEmpty()) {
-      return begin(view, Verdict.PROMOTION_FAILED, failure);
+      // Clients can reach a promoted server before it is confirmed, so a query may crash it
+      // already.
+      boolean ranAndEnded = view.lastSampled().isPresent() && view.judgement().isExitReported();
+      return begin(
+          view, Verdict.PROMOTION_FAILED, ranAndEnded ? view.judgement().evidence() : failure);
     }
     if (UnfollowedPrimary.isUnreachable(view)) {
       return replaceUnfollowed(view);

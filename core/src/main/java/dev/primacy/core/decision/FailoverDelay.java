@@ -66,7 +66,9 @@ public final class FailoverDelay {
     Policy.Budget budget = view.state().policy().budget();
     int earlier = view.state().crashes() - 1;
     boolean ordered = begun.preferred().isPresent() || begun.forced().isPresent();
-    if (ordered || !begun.cause().isCrash() || earlier < budget.failovers()) {
+    // A server that always crashes before its first commit, as on a full disk, does not come back.
+    boolean neverServes = view.state().reigns().size() - 1 > budget.failovers();
+    if (ordered || neverServes || !begun.cause().isCrash() || earlier < budget.failovers()) {
       return Duration.ZERO;
     }
     return view.report(begun.cause().node())

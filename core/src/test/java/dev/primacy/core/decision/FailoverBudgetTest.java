@@ -9,7 +9,9 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.EpochCause;
+import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Observation;
+import dev.primacy.core.cluster.Operation;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.Policy.Budget;
 import dev.primacy.core.cluster.PromotionPriority;
@@ -68,6 +70,26 @@ final class FailoverBudgetTest {
   void theDelayDoublesUpToAMinute() {
     assertThat(Stream.of(4, 5, 6, 7, 8, 9, 69).map(n -> Budget.DEFAULT.delayAfter(n).toSeconds()))
         .containsExactly(0L, 5L, 10L, 20L, 40L, 60L, 60L);
+  }
+
+  @Test
+  void aCrashBeforeTheFirstCommitCountsButDoesNotKeepTheNodeForEver() {
+    ClusterBuilder cluster = crashed(begin(trio(ONE), EXIT)).given(v -> v.sampled("2:120"));
+
+    assertThat(awaitedAfterEarlyCrash(cluster)).contains(node("b"));
+    assertThat(awaitedAfterEarlyCrash(cluster)).isEmpty();
+  }
+
+  private static Optional<NodeId> awaitedAfterEarlyCrash(ClusterBuilder cluster) {
+    cluster
+        .candidate("a", "1:100")
+        .candidate("b", "1:100")
+        .candidate("c", "1:100")
+        .choosePromotion("b", "1:100", "c", 1)
+        .sees("b", new ObservedServer.Down(false));
+    cluster.apply(((Commit) Failover.decide(cluster.view())).command());
+    return FailoverDelay.restarting(
+        cluster.view(), (Operation.ChoosingPrimary) cluster.state().operation());
   }
 
   @Test
