@@ -24,6 +24,7 @@ final class DsnCommand implements Runnable {
   /** The drivers, each with its own form of a connection string. */
   enum Driver {
     LIBPQ,
+    URI,
     JDBC,
     SQLALCHEMY,
     GO,
@@ -33,7 +34,7 @@ final class DsnCommand implements Runnable {
   @Option(
       names = "--for",
       paramLabel = "DRIVER",
-      description = "libpq (the default), jdbc, sqlalchemy, go (pgx) or node (pg-native).")
+      description = "libpq (the default), uri, jdbc, sqlalchemy, go (pgx) or node (pg-native).")
   private Driver driver = Driver.LIBPQ;
 
   @Option(names = "--database", paramLabel = "NAME", description = "The database to connect to.")
@@ -72,11 +73,20 @@ final class DsnCommand implements Runnable {
       shell.say(
           "node-postgres takes several hosts only with pg-native; without it, connect through a pooler");
     }
+    if (driver == Driver.JDBC) {
+      shell.say(
+          "an open JDBC connection waits long for a silent host: add &socketTimeout=SECONDS, longer"
+              + " than your longest query, or use PrimacyDataSource");
+    }
+    if (driver == Driver.GO) {
+      shell.say("pgx waits long for a silent host: give each query a context with a deadline");
+    }
     return switch (driver) {
       case LIBPQ, NODE -> dsn.toString();
       case JDBC -> dsn.jdbc();
       case SQLALCHEMY -> dsn.sqlAlchemy();
-      case GO -> dsn.uri();
+      case URI -> dsn.uri();
+      case GO -> dsn.pgx();
     };
   }
 

@@ -136,7 +136,9 @@ final class CommandFactoryTest {
     assertThat(out())
         .isEqualTo(
             "host=n2.example,n1.example,n3.example port=5432,5432,5432"
-                + " target_session_attrs=read-write connect_timeout=2\n");
+                + " target_session_attrs=primary connect_timeout=2"
+                + " keepalives_idle=4 keepalives_interval=2 keepalives_count=3"
+                + " tcp_user_timeout=10000\n");
   }
 
   @Test

@@ -12,6 +12,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
@@ -66,6 +67,7 @@ public final class AcknowledgedWriter implements AutoCloseable {
   private long lastAcknowledged;
   private Duration longestPause = Duration.ZERO;
   private Optional<String> error = Optional.empty();
+  private Optional<Address> lastServer = Optional.empty();
   private Optional<Address> silent = Optional.empty();
 
   private AcknowledgedWriter(ConnectionString target, Duration pause, Duration patience) {
@@ -125,7 +127,7 @@ public final class AcknowledgedWriter implements AutoCloseable {
     try (PreparedStatement insert =
         connection.prepareStatement("insert into acknowledged_writes (id) values (?)")) {
       while (isRunning) {
-        write(insert);
+        write(insert, server);
         LockSupport.parkNanos(pause.toNanos());
       }
     } catch (SQLException e) {
@@ -196,13 +198,13 @@ public final class AcknowledgedWriter implements AutoCloseable {
   }
 
   /** Writes one row. After an error its number is not used again: the row may exist or not. */
-  private void write(PreparedStatement insert) throws SQLException {
+  private void write(PreparedStatement insert, Address server) throws SQLException {
     int id = take();
     insert.setInt(1, id);
     insert.executeUpdate();
     // With a warning, the wait for the standbys was cancelled: the row is committed only locally.
     if (insert.getWarnings() == null) {
-      acknowledged(id);
+      acknowledged(id, server);
     } else {
       insert.clearWarnings();
     }
@@ -212,7 +214,8 @@ public final class AcknowledgedWriter implements AutoCloseable {
     return next++;
   }
 
-  private synchronized void acknowledged(int id) {
+  private synchronized void acknowledged(int id, Address server) {
+    lastServer = Optional.of(server);
     long now = System.nanoTime();
     if (lastAcknowledged != 0) {
       Duration since = Duration.ofNanos(now - lastAcknowledged);
@@ -279,11 +282,33 @@ public final class AcknowledgedWriter implements AutoCloseable {
   /**
    * Compares the acknowledged rows with the table on the current primary. The time limit is longer
    * than for writes, because this server may just have been too slow for the writer.
+   *
+   * <p>The server that acknowledged the last row is asked first. An old primary that wakes up also
+   * calls itself primary for a moment, and lacks the newer rows.
    */
   public Comparison compare() throws SQLException {
-    BitSet expected = copy();
+    Rows rows = rows();
+    return compare(
+        rows.numbers(),
+        target.addresses().stream()
+            .sorted(
+                Comparator.comparing(address -> !rows.lastServer().equals(Optional.of(address))))
+            .toList(),
+        LONGEST_COMPARISON);
+  }
+
+  /**
+   * Compares only on the server that acknowledged the last row, and fails soon if that is silent.
+   */
+  Comparison compareOnLastServer() throws SQLException {
+    Rows rows = rows();
+    return compare(rows.numbers(), List.of(rows.lastServer().orElseThrow()), patience);
+  }
+
+  private Comparison compare(BitSet expected, List<Address> servers, Duration limit)
+      throws SQLException {
     BitSet found = new BitSet();
-    try (Connection connection = connect(target.addresses(), "primary", LONGEST_COMPARISON);
+    try (Connection connection = connect(servers, "primary", limit);
         Statement statement = connection.createStatement()) {
       connection.setAutoCommit(false); // otherwise the driver reads all rows at once
       statement.setFetchSize(FETCH);
@@ -299,8 +324,10 @@ public final class AcknowledgedWriter implements AutoCloseable {
     return new Comparison(count, expected.stream().boxed().toList());
   }
 
-  private synchronized BitSet copy() {
-    return (BitSet) acknowledged.clone();
+  private record Rows(BitSet numbers, Optional<Address> lastServer) {}
+
+  private synchronized Rows rows() {
+    return new Rows((BitSet) acknowledged.clone(), lastServer);
   }
 
   /** Opens a connection to the current primary, and skips a node that stopped answering. */

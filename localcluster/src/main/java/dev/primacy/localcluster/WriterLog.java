@@ -36,7 +36,7 @@ public final class WriterLog {
     List<Failover> fresh = new ArrayList<>();
     for (AcknowledgedWriter.Gap gap : gaps.subList(failovers.size(), gaps.size())) {
       try {
-        fresh.add(new Failover(gap, writer.compare()));
+        fresh.add(new Failover(gap, writer.compareOnLastServer()));
       } catch (SQLException e) {
         break; // the primary failed again: compare when there is a new one
       }

@@ -20,7 +20,19 @@ public record ConnectionString(
     List<Address> addresses, String user, String database, String password) {
 
   // A lost host must not delay the attempt with the next one; two seconds is libpq's minimum.
-  private static final String REST = " target_session_attrs=read-write connect_timeout=2";
+  // With "read-write", a role with default_transaction_read_only would find no server.
+  private static final String FIND_PRIMARY = " target_session_attrs=primary connect_timeout=2";
+  // Both limits are 10 s. Keepalives end the wait for an answer, tcp_user_timeout the sending. The
+  // server's kernel answers keepalives, so a query may take any time.
+  private static final String REST =
+      FIND_PRIMARY
+          + " keepalives_idle=4 keepalives_interval=2 keepalives_count=3 tcp_user_timeout=10000";
+  // The JDBC driver spends one connectTimeout on all hosts together, and waits for ever for a
+  // frozen
+  // server. So an attempt must end, and the next one must begin with another host.
+  private static final String JDBC =
+      "targetServerType=primary&connectTimeout=2&hostRecheckSeconds=1&loadBalanceHosts=true"
+          + "&loginTimeout=5&tcpKeepAlive=true";
   private static final Pattern BARE = Pattern.compile("[A-Za-z0-9_.,:%/-]+");
 
   public ConnectionString {
@@ -57,15 +69,25 @@ public record ConnectionString(
 
   /** Returns a URL for the PostgreSQL JDBC driver. */
   public String jdbc() {
-    return "jdbc:postgresql://%s/%s?targetServerType=primary&connectTimeout=2&hostRecheckSeconds=1"
-            .formatted(hosts(","), escaped(database))
-        + login();
+    return "jdbc:postgresql://%s/%s?%s".formatted(hosts(","), escaped(database), JDBC) + login();
   }
 
-  /** Returns a URI for libpq, and for Go's pgx. */
+  /**
+   * Returns a URI for Go's pgx. It would send libpq's keepalive options to the server, which
+   * refuses them.
+   */
+  public String pgx() {
+    return uri(FIND_PRIMARY);
+  }
+
+  /** Returns a URI for libpq. */
   public String uri() {
+    return uri(REST);
+  }
+
+  private String uri(String options) {
     return "postgresql://%s/%s?%s"
-            .formatted(hosts(","), escaped(database), REST.strip().replace(' ', '&'))
+            .formatted(hosts(","), escaped(database), options.strip().replace(' ', '&'))
         + login();
   }
 

@@ -15,13 +15,23 @@ final class ConnectionStringTest {
   void namesEveryNodeAndAsksForTheOneThatWrites() {
     assertThat(new ConnectionString(TWO, "", "", ""))
         .hasToString(
-            "host=::1,pg2.example port=5432,5433 target_session_attrs=read-write"
-                + " connect_timeout=2");
+            "host=::1,pg2.example port=5432,5433 target_session_attrs=primary"
+                + " connect_timeout=2"
+                + " keepalives_idle=4 keepalives_interval=2 keepalives_count=3"
+                + " tcp_user_timeout=10000");
   }
 
   @Test
   void quotesWhatLibpqWouldMisread() {
     assertThat(new ConnectionString(TWO, "ann", "my db", "it's \\ secret").toString())
         .contains("dbname='my db' user=ann password='it\\'s \\\\ secret' ");
+  }
+
+  @Test
+  void givesKeepalivesOnlyToDriversThatKnowThem() {
+    ConnectionString dsn = new ConnectionString(TWO, "", "", "");
+
+    assertThat(List.of(dsn.uri(), dsn.sqlAlchemy())).allMatch(s -> s.contains("&keepalives_idle="));
+    assertThat(dsn.pgx()).doesNotContain("keepalives", "tcp_user_timeout");
   }
 }
