@@ -42,7 +42,7 @@ function lagChart(node) {
 
 function nodeCard(node) {
   const works = ['running', 'streaming'].includes(node.state) && !node.trouble;
-  return card(works ? 'good' : 'bad', `${node.name}: ${node.sync_standby ? 'synchronous ' : ''}${node.role}`,
+  return card(works ? 'good' : 'bad', `${node.name}: ${node.sync_standby && node.role === 'standby' ? 'synchronous ' : ''}${node.role}`,
     line(`${words(node.state)}, ${node.address}`), node.role !== 'primary' && lagChart(node));
 }
 
@@ -77,6 +77,8 @@ function operationCard(operation) {
 
 function headline(cluster) {
   if (!cluster) return 'No cluster yet';
+  if (cluster.commit_wait) return `${cluster.name}: writes have been waiting for ${Math.round(cluster.commit_wait.millis / 1000)} s`;
+  if (cluster.phase === 'steady' && !cluster.failover_budget.primary_up) return `${cluster.name}: primary ${cluster.primary}, ${words(cluster.verdict)}`;
   if (cluster.phase === 'steady') return `${cluster.name}: ${cluster.primary} is primary in epoch ${cluster.epoch}`;
   return `${cluster.name}: ${words(cluster.phase)}`;
 }

@@ -82,7 +82,7 @@ record PatroniChecks(
   private boolean fits(ObservedServer.Standby standby, String filter, String value) {
     return switch (filter) {
       case "lag" -> lagsAtMost(standby, value, true);
-      case "replication_state" -> value.equals("streaming") && standby.receiving();
+      case "replication_state" -> value.equals("streaming") && writeLag(standby).isPresent();
       case "tag_zone" -> value.equals(report.settings().zone());
       default -> !filter.startsWith("tag_");
     };
@@ -94,15 +94,26 @@ record PatroniChecks(
             standby, query.getOrDefault("lag", READY_LAG), !"write".equals(query.get("mode")));
   }
 
-  /** A standby that receives nothing has an unknown lag. */
+  /**
+   * Returns how much WAL has yet to arrive. Only the current primary knows that: a WAL receiver
+   * also runs while it is refused, or waits for a primary that was replaced.
+   */
+  private Optional<Long> writeLag(ObservedServer.Standby standby) {
+    return standing
+        .filter(_ -> standby.receiving() && !standby.lacksWal())
+        .filter(s -> s.getEpoch() == report.memory().accepted().epoch().number())
+        .filter(NodeStanding::hasWriteLagBytes)
+        .map(NodeStanding::getWriteLagBytes);
+  }
+
+  /** An unknown lag meets no limit. */
   private boolean lagsAtMost(ObservedServer.Standby standby, String limit, boolean withReplay) {
     Matcher bytes = BYTES.matcher(limit);
-    long lag =
-        standing.map(NodeStanding::getWriteLagBytes).orElse(0L)
-            + (withReplay ? standby.end().lsn().bytesSince(standby.replayed()) : 0);
-    return standby.receiving()
+    Optional<Long> toArrive = writeLag(standby);
+    long toReplay = withReplay ? standby.end().lsn().bytesSince(standby.replayed()) : 0;
+    return toArrive.isPresent()
         && bytes.matches()
-        && lag
+        && toArrive.get() + toReplay
             <= Long.parseLong(bytes.group(1))
                 * Math.pow(1024, Math.max(0, UNITS.indexOf(bytes.group(2))));
   }

@@ -9,6 +9,7 @@ import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import java.net.URI;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,16 +42,32 @@ final class PatroniChecksTest {
   })
   void aSynchronousStandby(URI request, boolean passes) {
     NodeStanding standing =
-        NodeStanding.newBuilder().setSyncStandby(true).setWriteLagBytes(2000).build();
+        NodeStanding.newBuilder().setEpoch(1).setSyncStandby(true).setWriteLagBytes(2000).build();
     assertThat(new PatroniChecks(standby(), Optional.of(standing), _ -> true).passes(request))
         .isEqualTo(passes);
   }
 
   @ParameterizedTest
-  @CsvSource({"/replica?lag=100, true", "/replica?lag=99, false", "/sync, false", "/async, false"})
+  @CsvSource({"/replica, true", "/replica?lag=1TB, false", "/sync, false", "/async, false"})
   void aStandbyWithoutManagers(URI request, boolean passes) {
     assertThat(new PatroniChecks(standby(), Optional.empty(), _ -> true).passes(request))
         .isEqualTo(passes);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "/replica?lag=1MB",
+    "/read-only?lag=1MB",
+    "/async?lag=1MB",
+    "/readiness",
+    "/replica?replication_state=streaming"
+  })
+  void anUnknownLagMeetsNoLimit(URI request) {
+    NodeStanding noStream = NodeStanding.newBuilder().setEpoch(1).build();
+    NodeStanding otherEpoch = NodeStanding.newBuilder().setEpoch(2).setWriteLagBytes(0).build();
+
+    assertThat(List.of(noStream, otherEpoch))
+        .noneMatch(s -> new PatroniChecks(standby(), Optional.of(s), _ -> true).passes(request));
   }
 
   @Test

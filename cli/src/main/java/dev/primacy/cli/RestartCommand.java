@@ -81,7 +81,7 @@ final class RestartCommand implements Runnable {
   /** Returns the nodes to restart, the primary last. */
   private List<NodeStatus> inOrder(ClusterStatus status) {
     List<NodeStatus> nodes = new ArrayList<>();
-    for (Role role : List.of(Role.ROLE_STANDBY, Role.ROLE_PRIMARY)) {
+    for (Role role : List.of(Role.ROLE_STANDBY, Role.ROLE_UNKNOWN, Role.ROLE_PRIMARY)) {
       status.getNodesList().stream()
           .filter(n -> n.getRole() == role && (rolling || n.getName().equals(node)))
           .forEach(nodes::add);

@@ -1,15 +1,14 @@
 package dev.primacy.manager;
 
-import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Reign;
 import dev.primacy.core.decision.ClusterView;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.decision.DisplayedNode;
 import dev.primacy.core.observation.NodeObservations;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.ManagerMetric;
-import dev.primacy.wire.NodeStatusMapper;
+import java.util.Locale;
 import java.util.Optional;
 
 /** Sets the metrics of the nodes of one cluster. */
@@ -47,34 +46,33 @@ final class NodeGauges {
         .byId()
         .forEach((id, node) -> {
           String name = id.name();
+          DisplayedNode shown = DisplayedNode.of(view, id);
           page.set(
               ManagerMetric.NODE_STATE,
               true,
               cluster,
               name,
-              NodeStatusMapper.isPrimary(view, id) ? "primary" : "standby",
-              NodeStatusMapper.state(view, id, node));
+              shown.role().name().toLowerCase(Locale.ROOT),
+              shown.state().name().toLowerCase(Locale.ROOT));
           boolean acknowledges =
               reign.filter(r -> ClusterGauges.activeRule(r).names(id)).isPresent();
           page.set(ManagerMetric.NODE_SYNC_STANDBY, acknowledges, cluster, name);
           page.set(ManagerMetric.NODE_REBUILD, node.rebuild().isPresent(), cluster, name);
-          NodeStatusMapper.walsender(view, id, node)
-              .ifPresent(w ->
-                  tellLag(page, view.runningPrimary().orElseThrow().flushed(), w, cluster, name));
+          shown.lag().ifPresent(lag -> tellLag(page, lag, cluster, name));
         });
   }
 
   private static void tellLag(
-      GaugeReadings page, Lsn end, ObservedServer.Walsender standby, String cluster, String node) {
-    tellLag(page, end.bytesSince(standby.written()), standby.lag().write(), cluster, node, "write");
-    tellLag(page, end.bytesSince(standby.flushed()), standby.lag().flush(), cluster, node, "flush");
-    tellLag(
-        page, end.bytesSince(standby.replayed()), standby.lag().replay(), cluster, node, "replay");
+      GaugeReadings page, DisplayedNode.Lag lag, String cluster, String node) {
+    tellLag(page, lag.write(), cluster, node, "write");
+    tellLag(page, lag.flush(), cluster, node, "flush");
+    tellLag(page, lag.replay(), cluster, node, "replay");
   }
 
-  private static void tellLag(
-      GaugeReadings page, long bytes, Optional<Long> millis, String... labels) {
-    page.set(ManagerMetric.NODE_LAG_BYTES, bytes, labels);
-    page.set(ManagerMetric.NODE_LAG_SECONDS, millis.orElse(0L) / MILLIS, labels);
+  private static void tellLag(GaugeReadings page, DisplayedNode.Behind behind, String... labels) {
+    page.set(ManagerMetric.NODE_LAG_BYTES, behind.bytes(), labels);
+    behind
+        .millis()
+        .ifPresent(millis -> page.set(ManagerMetric.NODE_LAG_SECONDS, millis / MILLIS, labels));
   }
 }

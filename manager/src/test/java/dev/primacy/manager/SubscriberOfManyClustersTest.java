@@ -178,7 +178,14 @@ final class SubscriberOfManyClustersTest {
   }
 
   private void publish(String cluster, long lag) {
-    Member standby = new Member(new NodeId("b"), "b.example:5432", true, OptionalLong.of(lag), "");
+    Member standby =
+        new Member(
+            new NodeId("b"),
+            "b.example:5432",
+            ClusterTopology.Role.STANDBY,
+            true,
+            OptionalLong.of(lag),
+            "");
     publisher.publish(
         new ClusterTopology(
             new ClusterId(cluster),

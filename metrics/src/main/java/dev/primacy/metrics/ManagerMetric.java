@@ -249,8 +249,8 @@ public enum ManagerMetric implements Metric {
       "primacy_node_state",
       GAUGE,
       LEADING_MANAGER,
-      "1 for each node's current role (primary, standby) and state, as `status` shows them:"
-          + " running, streaming, connecting, detached, rebuilding, silent, down and so on.",
+      "1 for each node's current role (primary, standby, unknown) and state, as `status` shows"
+          + " them: running, streaming, connecting, detached, rebuilding, silent, down and so on.",
       "cluster",
       "node",
       "role",

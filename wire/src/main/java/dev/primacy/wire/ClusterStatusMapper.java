@@ -7,6 +7,7 @@ import dev.primacy.api.v1.LostCluster;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ClusterTopology;
+import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.LoggedDurabilityRule;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Policy;
@@ -82,7 +83,7 @@ public final class ClusterStatusMapper {
           builder.clearSyncStandbys();
           rule.rule().syncStandbys().forEach(a -> builder.addSyncStandbys(a.node().name()));
         }
-        case PENDING -> builder.addPending(rule.rule().toString());
+        case PENDING -> builder.addPending(withNodeNames(rule.rule()));
       }
     }
     return builder.build();
@@ -96,5 +97,14 @@ public final class ClusterStatusMapper {
         .setName(id.name())
         .addAllNodes(nodes.stream().map(NodeId::name).toList())
         .build();
+  }
+
+  private static String withNodeNames(DurabilityRule rule) {
+    return rule.isAsync()
+        ? rule.toString()
+        : "%d of (%s)"
+            .formatted(
+                rule.required(),
+                String.join(" ", rule.syncStandbys().stream().map(a -> a.node().name()).toList()));
   }
 }

@@ -35,7 +35,7 @@ public final class TopologyMapper {
           TopologyNode.newBuilder()
               .setName(member.node().name())
               .setAddress(member.address())
-              .setRole(isPrimary(topology, member) ? Role.ROLE_PRIMARY : Role.ROLE_STANDBY)
+              .setRole(role(member.role()))
               .setMayServeReads(member.readable())
               .setZone(member.zone());
       member.lagBytes().ifPresent(node::setLagBytes);
@@ -44,8 +44,12 @@ public final class TopologyMapper {
     return builder.build();
   }
 
-  private static boolean isPrimary(ClusterTopology topology, ClusterTopology.Member member) {
-    return topology.primary().filter(p -> p.node().equals(member.node())).isPresent();
+  static Role role(ClusterTopology.Role role) {
+    return switch (role) {
+      case PRIMARY -> Role.ROLE_PRIMARY;
+      case STANDBY -> Role.ROLE_STANDBY;
+      case UNKNOWN -> Role.ROLE_UNKNOWN;
+    };
   }
 
   private static TimelineEnd end(Position fork) {

@@ -4,10 +4,18 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.Role;
+import dev.primacy.api.v1.TopologyNode;
+import dev.primacy.api.v1.Verdict;
 import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.cluster.RebuildReason;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.control.TopologyBuilder;
 import dev.primacy.core.decision.FailoverReadiness;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.node.ObservedServer;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 final class NodeStatusMapperTest {
@@ -31,8 +39,83 @@ final class NodeStatusMapperTest {
     assertThat(status(two.primary(p -> p.noWalsender(name))).getState()).isEqualTo("connecting");
   }
 
+  @Test
+  void withoutAWordFromThePrimaryNoStreamIsKnown() {
+    ClusterBuilder silent = trio().silent("a", 60_000);
+
+    assertThat(status(silent).getState()).isEqualTo("unknown");
+    assertThat(status(silent, "a").getLsn()).isEmpty();
+  }
+
+  @Test
+  void aWalsenderThatRefusesTheTimelineGivesNoStreamAndNoLag() {
+    ClusterBuilder trio = trio();
+    trio.primary(p -> p.catchingUp(trio.grant("b").applicationName(), 0));
+
+    assertThat(status(trio).getState()).isEqualTo("connecting");
+    assertThat(status(trio).hasLagBytes()).isFalse();
+    TopologyNode published = TopologyMapper.of(TopologyBuilder.of(trio.view())).getNodes(1);
+    assertThat(published.getMayServeReads()).isFalse();
+    assertThat(published.hasLagBytes()).isFalse();
+  }
+
+  @Test
+  void aStandbyThatFetchesOlderWalIsCatchingUp() {
+    ClusterBuilder trio = trio();
+    trio.primary(p -> p.at("1:300").catchingUp(trio.grant("b").applicationName(), 100));
+
+    assertThat(status(trio).getState()).isEqualTo("catching_up");
+    assertThat(status(trio).getLagBytes()).isEqualTo(200);
+    assertThat(status(trio).hasLagMillis()).isFalse();
+  }
+
+  @Test
+  void rolesFollowThePromotionButApplicationsWaitForTheFirstCommit() {
+    ClusterBuilder trio =
+        trio()
+            .sees("a", new ObservedServer.Absent())
+            .begin()
+            .candidate("b", "1:100")
+            .candidate("c", "1:100")
+            .choosePromotion("b", "1:100", "c", 1);
+    assertThat(status(trio, "a").getRole()).isEqualTo(Role.ROLE_UNKNOWN);
+    assertThat(status(trio).getState()).isEqualTo("promoting");
+
+    trio.sees("b", PrimaryBuilder.aPrimary().at("2:120").lineage("1:100 2").build())
+        .apply(new ReplicatedCommand.OrderRebuild(new NodeId("a"), RebuildReason.NO_DATA));
+    assertThat(status(trio).getRole()).isEqualTo(Role.ROLE_PRIMARY);
+    assertThat(status(trio).getState()).isEqualTo("unconfirmed");
+    assertThat(status(trio, "a").getRole()).isEqualTo(Role.ROLE_STANDBY);
+    assertThat(status(trio, "a").getState()).isEqualTo("rebuilding");
+    assertThat(TopologyMapper.of(TopologyBuilder.of(trio.view())).getNodesList())
+        .extracting(TopologyNode::getRole)
+        .containsExactly(Role.ROLE_UNKNOWN, Role.ROLE_UNKNOWN, Role.ROLE_STANDBY);
+  }
+
+  @Test
+  void aNewNodeHasNotCrashed() {
+    assertThat(status(cluster).getVerdict()).isEqualTo(Verdict.VERDICT_UNKNOWN);
+  }
+
+  @Test
+  void aPendingRuleNamesNodes() {
+    assertThat(
+            ClusterStatusMapper.of(trio().pendingRule(1, "b").view(), Optional.empty())
+                .getDurability()
+                .getPendingList())
+        .containsExactly("1 of (b)");
+  }
+
+  private static ClusterBuilder trio() {
+    return aCluster().withPrimary("a").withStandby("b").withStandby("c");
+  }
+
   private static NodeStatus status(ClusterBuilder cluster) {
+    return status(cluster, "b");
+  }
+
+  private static NodeStatus status(ClusterBuilder cluster, String node) {
     return NodeStatusMapper.of(
-        cluster.view(), new NodeId("b"), FailoverReadiness.of(cluster.view()));
+        cluster.view(), new NodeId(node), FailoverReadiness.of(cluster.view()));
   }
 }

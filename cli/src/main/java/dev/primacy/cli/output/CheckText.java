@@ -58,6 +58,9 @@ public final class CheckText {
     String name = cluster.getName() + ": ";
     if (cluster.getPhase() != Phase.PHASE_STEADY) {
       problems.add(name + phase(cluster));
+      if (cluster.hasCommitWait()) {
+        problems.add(name + String.join("; ", StalledCommitsText.of(cluster)));
+      }
     } else if (cluster.hasCommitWait()) {
       problems.add(name + String.join("; ", StalledCommitsText.of(cluster)));
     } else if (!EnumText.of(cluster.getWaiting()).isEmpty()) {

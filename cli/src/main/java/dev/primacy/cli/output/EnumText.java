@@ -65,7 +65,15 @@ final class EnumText {
   static Tone stateTone(String state) {
     return switch (state) {
       case "running", "streaming" -> Tone.GOOD;
-      case "connecting", "rebuilding", "detached", "newborn" -> Tone.UNSETTLED;
+      case "connecting",
+          "rebuilding",
+          "detached",
+          "newborn",
+          "catching_up",
+          "promoting",
+          "unconfirmed",
+          "unknown" ->
+          Tone.UNSETTLED;
       default -> Tone.BAD;
     };
   }

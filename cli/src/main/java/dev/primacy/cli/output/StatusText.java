@@ -116,9 +116,23 @@ public final class StatusText {
             cluster.getEpoch(),
             begun,
             managed ? phase(cluster) : style.paint(Tone.BAD, TakeoverText.IMPOSSIBLE),
-            cluster.getPrimary().isEmpty()
-                ? "no primary yet"
-                : "primary " + style.paint(Tone.STRONG, cluster.getPrimary()));
+            primary(cluster));
+  }
+
+  private String primary(ClusterStatus cluster) {
+    if (cluster.getPrimary().isEmpty()) {
+      return "no primary yet";
+    }
+    if (cluster.getPhase() != Phase.PHASE_CHOOSING_PRIMARY
+        && cluster.getPhase() != Phase.PHASE_PROMOTING) {
+      return "primary " + style.paint(Tone.STRONG, cluster.getPrimary());
+    }
+    return cluster.getNodesList().stream()
+        .filter(node -> node.getRole() == Role.ROLE_PRIMARY)
+        .findFirst()
+        .map(node ->
+            "primary %s, not confirmed yet".formatted(style.paint(Tone.STRONG, node.getName())))
+        .orElse("no primary, was " + cluster.getPrimary());
   }
 
   /**
@@ -198,11 +212,17 @@ public final class StatusText {
       if (node.getRole() == Role.ROLE_PRIMARY && cluster.hasCommitWait()) {
         return Cell.of(StalledCommitsText.SHORT, Tone.BAD);
       }
+      if (node.getState().equals("catching_up")) {
+        return Cell.of("behind", Tone.UNSETTLED);
+      }
       if (node.getTakeoverObstacle() != TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED) {
         return Cell.of(TakeoverText.brief(node.getTakeoverObstacle()), Tone.UNSETTLED);
       }
       if (runsWithTrouble(node)) {
         return Cell.of(NEEDS_ATTENTION, Tone.BAD);
+      }
+      if (node.getState().equals("connecting")) {
+        return Cell.of("not streaming", Tone.UNSETTLED);
       }
     }
     return Cell.of(EnumText.of(node.getVerdict()), EnumText.tone(node.getVerdict()));

@@ -79,7 +79,10 @@ final class TakeoverText {
                       ? "does not answer"
                       : "is not running (%s)".formatted(node.getState().replace('_', ' ')));
       case TAKEOVER_OBSTACLE_NOT_STREAMING ->
-          "it does not receive WAL from %s; see its PostgreSQL log".formatted(cluster.getPrimary());
+          node.getState().equals("catching_up")
+              ? "it still fetches older WAL; wait until it has caught up"
+              : "it does not receive WAL from %s; see its PostgreSQL log"
+                  .formatted(cluster.getPrimary());
       case TAKEOVER_OBSTACLE_NOT_SYNC_STANDBY ->
           "commits do not wait for it yet; Primacy adds it when it has caught up";
       case TAKEOVER_OBSTACLE_SETTINGS_TOO_LOW ->

@@ -72,7 +72,7 @@ final class StatusTextTest {
             .build();
     assertThat(StatusText.of(underWay, TerminalCapabilities.PLAIN))
         .contains(
-            "orders  epoch 2, epoch 3 begun  choosing primary  primary n2",
+            "orders  epoch 2, epoch 3 begun  choosing primary  primary n2, not confirmed yet",
             "  no standby is promoted, because no reachable node is known to hold every acknowledged"
                 + " commit",
             "  writes probably fail until this is solved; to see what is missing: primacy explain"
@@ -205,6 +205,21 @@ final class StatusTextTest {
     assertThat(ExplainText.of(held, TerminalCapabilities.PLAIN))
         .anyMatch(l -> l.endsWith("a standby takes over in 7 s at the latest"))
         .anyMatch(l -> l.endsWith("primacy resume orders"));
+  }
+
+  @Test
+  void beforeTheFirstCommitTheNewPrimaryIsNamedAndThePageSaysWhyWritesWait() {
+    ClusterStatus.Builder cluster =
+        Answers.cluster().toBuilder().setPhase(Phase.PHASE_PROMOTING).setPrimary("n1");
+    cluster
+        .getCommitWaitBuilder()
+        .setMillis(9000)
+        .addMissing(missing("n1", Absence.ABSENCE_CATCHING_UP));
+
+    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN).getFirst())
+        .endsWith("primary n2, not confirmed yet");
+    assertThat(CheckText.of(StatusResponse.newBuilder().addClusters(cluster).build()).problems())
+        .anyMatch(l -> l.contains("waiting for 9") && l.contains("n1 is still catching up"));
   }
 
   @Test

@@ -26,6 +26,14 @@ public record ClusterTopology(
     Optional<Primary> primary,
     List<Member> nodes) {
 
+  /** A node's role. */
+  public enum Role {
+    PRIMARY,
+    STANDBY,
+    /** The node is an old or a new primary, and the change is not confirmed yet. */
+    UNKNOWN
+  }
+
   /** The phase of the cluster's current operation. */
   public enum Phase {
     /** The cluster has a name and no primary yet. */
@@ -72,10 +80,15 @@ public record ClusterTopology(
    * @param lagBytes how much WAL it has not replayed yet; empty if unknown, and for the primary
    */
   public record Member(
-      NodeId node, String address, boolean readable, OptionalLong lagBytes, String zone) {
+      NodeId node,
+      String address,
+      Role role,
+      boolean readable,
+      OptionalLong lagBytes,
+      String zone) {
 
     Member withoutLag() {
-      return new Member(node, address, readable, OptionalLong.empty(), zone);
+      return new Member(node, address, role, readable, OptionalLong.empty(), zone);
     }
   }
 

@@ -12,6 +12,7 @@ import dev.primacy.core.cluster.Operation.Steady;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.Reign;
 import dev.primacy.core.decision.ClusterView;
+import dev.primacy.core.decision.DisplayedNode;
 import dev.primacy.core.node.ObservedServer;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,16 +61,18 @@ public final class TopologyBuilder {
   }
 
   private static Member member(ClusterView view, Optional<Reign> confirmed, NodeId id, Node node) {
+    DisplayedNode shown = DisplayedNode.of(view, id);
     boolean inCharge = confirmed.filter(reign -> reign.primary().equals(id)).isPresent();
     boolean readable =
         inCharge
             ? isCertain(view.state())
-            : confirmed.filter(reign -> mayServeReads(view, reign, id, node)).isPresent();
+            : confirmed.filter(reign -> mayServeReads(view, reign, id, node, shown)).isPresent();
     return new Member(
         id,
         node.settings().address(),
+        DisplayedNode.confirmedRole(view.state(), id),
         readable,
-        inCharge ? OptionalLong.empty() : lagBytes(view, node),
+        shown.lag().map(lag -> OptionalLong.of(lag.replay().bytes())).orElse(OptionalLong.empty()),
         node.settings().zone());
   }
 
@@ -80,22 +83,15 @@ public final class TopologyBuilder {
    * <p>While the primary is being replaced, no standby receives any. Then the standbys serve what
    * they have, so that reads continue.
    */
-  private static boolean mayServeReads(ClusterView view, Reign confirmed, NodeId id, Node node) {
+  private static boolean mayServeReads(
+      ClusterView view, Reign confirmed, NodeId id, Node node, DisplayedNode shown) {
     return node.settings().reads()
         && node.rebuild().isEmpty()
         && view.report(id)
             .filter(report ->
                 report.server() instanceof ObservedServer.Standby standby
                     && confirmed.lineage().contains(standby.end())
-                    && (standby.receiving() || !isCertain(view.state())))
+                    && (shown.state().mayReceiveWal() || !isCertain(view.state())))
             .isPresent();
-  }
-
-  private static OptionalLong lagBytes(ClusterView view, Node node) {
-    Optional<ObservedServer.Primary> primary = view.runningPrimary();
-    return primary
-        .flatMap(p -> node.grant().flatMap(a -> p.walsender(a.applicationName())))
-        .map(w -> OptionalLong.of(primary.get().flushed().bytesSince(w.replayed())))
-        .orElse(OptionalLong.empty());
   }
 }

@@ -206,7 +206,13 @@ class TopologySubscriberTest {
 
   private static ClusterTopology reading(ClusterTopology t, boolean readable, long lag) {
     Member member =
-        new Member(new NodeId("n2"), "n2.example:5432", readable, OptionalLong.of(lag), "");
+        new Member(
+            new NodeId("n2"),
+            "n2.example:5432",
+            ClusterTopology.Role.STANDBY,
+            readable,
+            OptionalLong.of(lag),
+            "");
     return new ClusterTopology(
         t.cluster(), t.epoch(), t.begun(), t.revision(), t.phase(), t.primary(), List.of(member));
   }

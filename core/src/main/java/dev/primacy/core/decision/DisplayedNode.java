@@ -1,0 +1,225 @@
+package dev.primacy.core.decision;
+
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.ClusterTopology.Phase;
+import dev.primacy.core.cluster.ClusterTopology.Role;
+import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.cluster.Node;
+import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.cluster.Operation;
+import dev.primacy.core.cluster.Position;
+import dev.primacy.core.cluster.Verdict;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import java.util.Comparator;
+import java.util.Optional;
+
+/**
+ * What is shown of a node: by {@code status}, the status page, the topology and the metrics. An old
+ * report is never shown as the present. No decision depends on this.
+ *
+ * @param end where its WAL ends; empty if unknown
+ * @param lag empty if unknown, and for the primary
+ */
+public record DisplayedNode(
+    Role role, State state, Verdict verdict, Optional<Position> end, Optional<Lag> lag) {
+
+  /** What the node does now. */
+  public enum State {
+    RUNNING,
+    /** It was chosen, and is still a standby. */
+    PROMOTING,
+    /** It runs as primary, but no commit has been acknowledged in the newest epoch. */
+    UNCONFIRMED,
+    UNEXPECTED_PRIMARY,
+    /** Both the standby and the primary report the stream. */
+    STREAMING,
+    CATCHING_UP,
+    CONNECTING,
+    /** A WAL receiver runs, but no primary reports whether it sends anything. */
+    UNKNOWN,
+    DETACHED,
+    REBUILDING,
+    UNRESPONSIVE,
+    DYING,
+    DOWN,
+    ABSENT,
+    UNUSABLE,
+    SILENT,
+    DUPLICATE,
+    RESTORED,
+    NEWBORN,
+    FOREIGN;
+
+    public boolean mayReceiveWal() {
+      return this == STREAMING || this == CATCHING_UP || this == UNKNOWN;
+    }
+  }
+
+  /** How far a standby is behind in one stage: writing, flushing or replaying. */
+  public record Behind(long bytes, Optional<Long> millis) {
+
+    /** PostgreSQL gives no time for a streaming standby that had caught up at its last reply. */
+    private static Behind of(boolean streaming, long bytes, Optional<Long> measured) {
+      return new Behind(bytes, streaming ? measured.or(() -> Optional.of(0L)) : measured);
+    }
+  }
+
+  /** A standby's lag as the primary sees it, because only the primary knows where its WAL ends. */
+  public record Lag(Behind write, Behind flush, Behind replay) {
+
+    public static Optional<Lag> of(ClusterState state, NodeId id, ObservedServer.Primary primary) {
+      Lsn end = primary.flushed();
+      return walsender(state, id, primary)
+          .map(w ->
+              new Lag(
+                  Behind.of(w.streaming(), end.bytesSince(w.written()), w.lag().write()),
+                  Behind.of(w.streaming(), end.bytesSince(w.flushed()), w.lag().flush()),
+                  Behind.of(w.streaming(), end.bytesSince(w.replayed()), w.lag().replay())));
+    }
+  }
+
+  public static DisplayedNode of(ClusterView view, NodeId id) {
+    Optional<AgentReport> report = view.sight(id).fresh(view.now(), view.times().silent());
+    Optional<ObservedServer> server = report.map(AgentReport::server);
+    State state =
+        report
+            .map(r -> state(view, id, r))
+            .orElse(view.sight(id).duplicate() ? State.DUPLICATE : State.SILENT);
+    return new DisplayedNode(
+        role(view, id, state, server),
+        state,
+        verdict(view, id, state, server),
+        server.flatMap(DisplayedNode::end),
+        view.runningPrimary()
+            .filter(_ -> state != State.CONNECTING && state != State.REBUILDING)
+            .flatMap(primary -> Lag.of(view.state(), id, primary)));
+  }
+
+  /**
+   * Returns the role as far as the log confirms it. Applications learn of no other primary (I14).
+   */
+  public static Role confirmedRole(ClusterState state, NodeId id) {
+    if (state.reigns().stream().noneMatch(reign -> reign.primary().equals(id))) {
+      return Role.STANDBY;
+    }
+    return switch (Phase.of(state.operation())) {
+      case STEADY, PREPARING_SWITCHOVER, STOPPING_PRIMARY -> Role.PRIMARY;
+      case CREATED, BOOTSTRAPPING, CHOOSING_PRIMARY, PROMOTING -> Role.UNKNOWN;
+    };
+  }
+
+  private static Role role(
+      ClusterView view, NodeId id, State state, Optional<ObservedServer> server) {
+    Role confirmed = confirmedRole(view.state(), id);
+    if (confirmed != Role.UNKNOWN) {
+      return confirmed;
+    }
+    if (state == State.UNCONFIRMED) {
+      return Role.PRIMARY;
+    }
+    return state == State.REBUILDING
+            || server.filter(ObservedServer.Standby.class::isInstance).isPresent()
+        ? Role.STANDBY
+        : Role.UNKNOWN;
+  }
+
+  private static State state(ClusterView view, NodeId id, AgentReport report) {
+    if (view.sight(id).isRestored()) {
+      return State.RESTORED;
+    }
+    if (!report.memory().born()) {
+      return State.NEWBORN;
+    }
+    if (view.isForeign(report)) {
+      return State.FOREIGN;
+    }
+    if (view.state().nodes().find(id).flatMap(Node::rebuild).isPresent()
+        && !(report.server() instanceof ObservedServer.Standby)) {
+      return State.REBUILDING;
+    }
+    return switch (report.server()) {
+      case ObservedServer.Absent _ -> State.ABSENT;
+      case ObservedServer.Unusable _ -> State.UNUSABLE;
+      case ObservedServer.Down down -> down.attached() ? State.DYING : State.DOWN;
+      case ObservedServer.Unresponsive _ -> State.UNRESPONSIVE;
+      case ObservedServer.Primary _ when !isLastChosen(view, id) -> State.UNEXPECTED_PRIMARY;
+      case ObservedServer.Primary _ ->
+          confirmedRole(view.state(), id) == Role.PRIMARY ? State.RUNNING : State.UNCONFIRMED;
+      case ObservedServer.Standby standby -> stateOfStandby(view, id, standby);
+    };
+  }
+
+  /** A WAL receiver proves no stream: a standby that cannot follow starts one for each attempt. */
+  private static State stateOfStandby(ClusterView view, NodeId id, ObservedServer.Standby standby) {
+    if (view.state().operation() instanceof Operation.Promoting && isLastChosen(view, id)) {
+      return State.PROMOTING;
+    }
+    if (standby.upstream().isEmpty()) {
+      return State.DETACHED;
+    }
+    if (!standby.receiving() || standby.lacksWal() || RemovedWal.isNeededBy(view, id)) {
+      return State.CONNECTING;
+    }
+    return view.runningPrimary()
+        .map(primary ->
+            walsender(view.state(), id, primary)
+                .filter(_ -> primary.lineage().contains(standby.end()))
+                .map(w -> w.streaming() ? State.STREAMING : State.CATCHING_UP)
+                .orElse(State.CONNECTING))
+        .orElse(State.UNKNOWN);
+  }
+
+  /** A walsender has no positions before its standby answers, as when it refuses the timeline. */
+  private static Optional<ObservedServer.Walsender> walsender(
+      ClusterState state, NodeId id, ObservedServer.Primary primary) {
+    return state
+        .nodes()
+        .grantOf(id)
+        .flatMap(grant ->
+            primary
+                .walsenders(grant.applicationName())
+                .filter(w -> !w.replayed().equals(Lsn.ZERO))
+                .max(Comparator.comparing(ObservedServer.Walsender::written)));
+  }
+
+  private static Verdict verdict(
+      ClusterView view, NodeId id, State state, Optional<ObservedServer> server) {
+    if (isLastChosen(view, id)) {
+      return view.judgement().verdict();
+    }
+    if (state == State.DUPLICATE) {
+      return Verdict.DUPLICATE;
+    }
+    if (state == State.REBUILDING || view.sight(id).report().isEmpty()) {
+      return Verdict.UNKNOWN;
+    }
+    return server
+        .map(seen ->
+            switch (seen) {
+              case ObservedServer.Standby _, ObservedServer.Primary _ -> Verdict.HEALTHY;
+              case ObservedServer.Unresponsive _ -> Verdict.SUSPECTED;
+              case ObservedServer.Absent _ -> Verdict.UNKNOWN;
+              case ObservedServer.Down down when down.end().isPresent() ->
+                  Verdict.UNKNOWN; // a clean stop
+              case ObservedServer.Down _, ObservedServer.Unusable _ -> Verdict.CRASHED;
+            })
+        .orElse(Verdict.SUSPECTED);
+  }
+
+  private static boolean isLastChosen(ClusterView view, NodeId id) {
+    return !view.state().reigns().isEmpty() && view.state().reigns().getLast().primary().equals(id);
+  }
+
+  private static Optional<Position> end(ObservedServer server) {
+    return switch (server) {
+      case ObservedServer.Standby s -> Optional.of(s.end());
+      case ObservedServer.Primary p -> Optional.of(p.end());
+      case ObservedServer.Absent _,
+          ObservedServer.Unusable _,
+          ObservedServer.Down _,
+          ObservedServer.Unresponsive _ ->
+          Optional.empty();
+    };
+  }
+}
