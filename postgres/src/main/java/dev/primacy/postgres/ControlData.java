@@ -55,6 +55,11 @@ public record ControlData(Map<String, String> entries) {
     return Lsn.parse(entry("Minimum recovery ending location"));
   }
 
+  /** Returns the newest timeline that the data have reached, with or without a checkpoint on it. */
+  public int timeline() throws IOException {
+    return Math.max(checkpoint().timeline(), (int) number("Min recovery ending loc's timeline"));
+  }
+
   /** The start of the last checkpoint record, with its timeline. Recovery begins before it. */
   HistoryFiles.Fork checkpoint() throws IOException {
     return new HistoryFiles.Fork(

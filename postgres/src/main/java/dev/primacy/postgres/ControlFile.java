@@ -6,9 +6,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
+import java.util.zip.CRC32C;
 
 /**
  * The first fields of {@code global/pg_control}. Their layout has been the same since version 9.4.
@@ -43,6 +45,26 @@ record ControlFile(long systemId, int state, Lsn checkpoint, int timeline) {
         bytes.getInt(STATE),
         new Lsn(bytes.getLong(CHECKPOINT)),
         bytes.getInt(TIMELINE));
+  }
+
+  /** Changes the checkpoint's timeline, and the checksum, whose place depends on the version. */
+  static void setTimeline(Path file, int timeline) throws IOException {
+    ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.nativeOrder());
+    for (int at = READ; at + Integer.BYTES <= bytes.limit(); at += Integer.BYTES) {
+      if (bytes.getInt(at) == checksum(bytes, at)) {
+        bytes.putInt(TIMELINE, timeline);
+        bytes.putInt(at, checksum(bytes, at));
+        Files.write(file, bytes.array(), StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+        return;
+      }
+    }
+    throw new IOException(file + " has a wrong checksum");
+  }
+
+  private static int checksum(ByteBuffer bytes, int length) {
+    CRC32C sum = new CRC32C();
+    sum.update(bytes.slice(0, length));
+    return (int) sum.getValue();
   }
 
   /** Whether the server has left recovery since its last start. */

@@ -65,11 +65,23 @@ public record DataDirectory(Path path) {
     return control().isInArchiveRecovery();
   }
 
+  /** Returns the timeline of the last checkpoint or restartpoint. */
+  public int checkpointTimeline() throws IOException {
+    return control().timeline();
+  }
+
+  /**
+   * Names another timeline for the last checkpoint. No server can start until that is changed back.
+   */
+  public void setCheckpointTimeline(int timeline) throws IOException {
+    ControlFile.setTimeline(controlFile(), timeline);
+  }
+
   ControlFile control() throws IOException {
     return ControlFile.read(controlFile());
   }
 
-  private Path controlFile() {
+  public Path controlFile() {
     return path.resolve("global/pg_control");
   }
 

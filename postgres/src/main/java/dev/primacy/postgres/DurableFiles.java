@@ -68,6 +68,16 @@ public final class DurableFiles {
     }
   }
 
+  /** Replaces {@code to} by a copy of {@code from}. */
+  public static void copy(Path from, Path to) throws IOException {
+    Path draft = to.resolveSibling(to.getFileName() + ".primacy-draft");
+    Files.copy(from, draft, REPLACE_EXISTING);
+    try (FileChannel channel = FileChannel.open(draft, WRITE)) {
+      channel.force(true);
+    }
+    move(draft, to);
+  }
+
   public static void move(Path from, Path to) throws IOException {
     Files.move(from, to, ATOMIC_MOVE, REPLACE_EXISTING);
     syncDirectory(parentOf(to));

@@ -171,7 +171,7 @@ public record HistoryFiles(Path wal) {
     return new Timeline(number, id == null ? hash(branches.toString().getBytes(UTF_8)) : id);
   }
 
-  private static long hash(byte[] content) {
+  static long hash(byte[] content) {
     try {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(content);
       return ByteBuffer.wrap(digest).getLong() & Long.MAX_VALUE;
@@ -225,7 +225,7 @@ public record HistoryFiles(Path wal) {
         if (archived) {
           // PostgreSQL archives only the files that it wrote, and a restore stops at a missing
           // number.
-          DurableFiles.write(ready(skipped), "");
+          DurableFiles.write(ready(file(skipped)), "");
         }
       }
     }
@@ -236,8 +236,7 @@ public record HistoryFiles(Path wal) {
     int own = newestNumber();
     for (int timeline : numbers()) {
       if (timeline > own && isNeutral(timeline)) {
-        DurableFiles.delete(ready(timeline));
-        DurableFiles.delete(file(timeline));
+        delete(file(timeline));
       }
     }
     if (exists(own)) {
@@ -262,7 +261,13 @@ public record HistoryFiles(Path wal) {
         .toList();
   }
 
-  private Path ready(int timeline) {
-    return wal.resolve("archive_status").resolve(file(timeline).getFileName() + ".ready");
+  /** Deletes a history file, and the request to archive it. */
+  public void delete(Path file) throws IOException {
+    DurableFiles.delete(ready(file));
+    DurableFiles.delete(file);
+  }
+
+  private Path ready(Path file) {
+    return wal.resolve("archive_status").resolve(file.getFileName() + ".ready");
   }
 }

@@ -89,7 +89,7 @@ public record LocalServerSettings(
             Duration.ofMillis(800),
             Duration.ofSeconds(30),
             Duration.ofMinutes(2),
-            Duration.ofHours(24));
+            Duration.ofDays(30));
   }
 
   /** Returns these settings with others of the kind that a running agent can take over. */

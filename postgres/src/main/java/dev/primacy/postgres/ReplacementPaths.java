@@ -52,6 +52,10 @@ public record ReplacementPaths(Path dataDir) {
     return named(".primacy-old");
   }
 
+  public RewindJournal journal() {
+    return new RewindJournal(named(".primacy-journal"));
+  }
+
   public Path quarantine() {
     return named(".primacy-quarantine");
   }
@@ -69,6 +73,7 @@ public record ReplacementPaths(Path dataDir) {
 
   /** Deletes the damaged data that interrupted rewinds left. No server may start on them. */
   public void deleteRewinds() throws IOException {
+    journal().delete();
     for (Path rewind : rewinds()) {
       new DataDirectory(rewind).delete();
     }

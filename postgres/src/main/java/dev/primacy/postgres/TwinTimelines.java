@@ -64,24 +64,23 @@ public final class TwinTimelines {
 
   /**
    * Returns the history files of timelines that a detached standby has heard of but not reached, if
-   * they were begun by hand or have a twin in the history {@code wanted}. The standby would not
-   * fetch the files of their twins from its next upstream.
+   * they were begun by hand or are no part of the history {@code wanted}. The standby would ask its
+   * next upstream for them, and would not fetch the files of their twins.
    */
   public List<Path> unreached(int reached, Lineage wanted) throws IOException {
     List<Path> files = new ArrayList<>();
     for (int number = history.newestNumber(); number > reached; number--) {
-      if (history.isTrue(number) && mayHaveTwin(history.timeline(number), wanted)) {
+      if (history.isTrue(number) && !isPartOf(history.timeline(number), wanted)) {
         files.add(history.file(number));
       }
     }
     return files;
   }
 
-  private static boolean mayHaveTwin(Timeline own, Lineage wanted) {
-    return !own.isOrdered()
-        || wanted.branches().stream()
-            .map(Position::timeline)
-            .anyMatch(other -> other.number() == own.number() && !other.equals(own));
+  private static boolean isPartOf(Timeline own, Lineage wanted) {
+    return own.isOrdered()
+        && (wanted.current().equals(own)
+            || wanted.branches().stream().map(Position::timeline).anyMatch(own::equals));
   }
 
   /** Returns the ancestors whose own history file belongs to a twin, oldest first. */

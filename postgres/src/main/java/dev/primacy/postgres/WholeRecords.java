@@ -8,6 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
@@ -42,7 +43,10 @@ public final class WholeRecords {
   private static final int RECORD_SUM = 20;
   private static final int SWITCH = 0x40;
 
-  /** Only the first record of a timeline is ever read, and it is short. */
+  // Behind the record's header and the two bytes that announce its data.
+  private static final int CHECKPOINT_REDO = RECORD_HEADER + 2;
+
+  /** Only checkpoints and the first record of a timeline are ever read, and they are short. */
   private static final int LONGEST_READ = 1 << 20;
 
   private static final int INFO_OF_MANAGER = 0xF0;
@@ -54,6 +58,8 @@ public final class WholeRecords {
   private final long segmentBytes;
   // A page holds a hundred records, and the agent walks through one at each check.
   private Page last = new Page(0, 0, ByteBuffer.allocate(0));
+  private int ancestorsOf;
+  private List<HistoryFiles.Fork> ancestors = List.of();
 
   private record Page(int timeline, long start, ByteBuffer bytes) {}
 
@@ -204,6 +210,16 @@ public final class WholeRecords {
             > (start / segmentBytes + 1) * segmentBytes;
   }
 
+  /** Returns where recovery from the checkpoint record at {@code start} begins. */
+  public Lsn redoOf(int timeline, Lsn start) throws IOException {
+    int length = read(timeline, start.value(), Integer.BYTES).map(b -> b.getInt(0)).orElse(0);
+    byte[] record =
+        record(timeline, start.value(), length)
+            .orElseThrow(
+                () -> new IOException("the checkpoint record at " + start + " is damaged"));
+    return new Lsn(ByteBuffer.wrap(record).order(ByteOrder.nativeOrder()).getLong(CHECKPOINT_REDO));
+  }
+
   private boolean endsAt(int timeline, long start, long end) throws IOException {
     OptionalLong its = endOf(timeline, start);
     return its.isPresent() && behind(timeline, start, its.getAsLong()) == end;
@@ -315,13 +331,24 @@ public final class WholeRecords {
     for (int number = timeline; number > 0; number--) {
       Path file = wal.resolve(name(number, at / segmentBytes));
       try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-        channel.read(bytes, at % segmentBytes);
-        break;
+        if (number == timeline || isAncestor(number, timeline)) {
+          channel.read(bytes, at % segmentBytes);
+          break;
+        }
       } catch (NoSuchFileException e) {
         // try the next lower timeline
       }
     }
     return bytes.flip();
+  }
+
+  /** An interrupted promotion leaves a segment of a timeline that is no ancestor. */
+  private boolean isAncestor(int number, int timeline) throws IOException {
+    if (ancestorsOf != timeline) {
+      ancestors = new HistoryFiles(wal).forks(timeline);
+      ancestorsOf = timeline;
+    }
+    return ancestors.stream().anyMatch(fork -> fork.timeline() == number);
   }
 
   private String name(int timeline, long segment) {

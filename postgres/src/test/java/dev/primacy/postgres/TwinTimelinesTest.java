@@ -16,13 +16,17 @@ final class TwinTimelinesTest {
 
   /** Giving up a file restarts the server, which a standby that merely lags must be spared. */
   @Test
-  void anUnreachedOrderedTimelineIsGivenUpOnlyIfThePrimaryHasItsTwin() throws IOException {
+  void anUnreachedOrderedTimelineIsGivenUpOnlyIfThePrimaryLacksIt() throws IOException {
     HistoryFiles history = new HistoryFiles(wal);
     Timeline ordered = new Timeline(2, 4702);
     Files.writeString(history.file(2), HistoryFileTimelineIds.line(ordered) + "1\t0/100\tx\n");
     TwinTimelines twins = new TwinTimelines(history);
 
     assertThat(twins.unreached(1, through(ordered))).isEmpty();
+    assertThat(twins.unreached(1, Lineage.FIRST.forkedAt(Lsn.parse("0/100"), ordered))).isEmpty();
+    assertThat(
+            twins.unreached(1, Lineage.FIRST.forkedAt(Lsn.parse("0/100"), new Timeline(3, 4703))))
+        .containsExactly(history.file(2));
     assertThat(twins.unreached(1, through(new Timeline(2, Long.MAX_VALUE))))
         .containsExactly(history.file(2));
   }

@@ -4,12 +4,10 @@ import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.node.LocalEffect.Attach;
-import dev.primacy.fencing.Stopping;
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.monitor.WalEnd;
 import dev.primacy.postgres.ConnInfo;
 import dev.primacy.postgres.Deadline;
-import dev.primacy.postgres.DurableFiles;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.Libc;
 import dev.primacy.postgres.LocalInstance;
@@ -56,7 +54,7 @@ final class Attaching {
       List<Path> files = unreached(order, closedEnd);
       return files.isEmpty()
           ? withoutSession(order, upstream.get(), running.get(), closedEnd.get())
-          : forget(files, deadline);
+          : new InterruptedPromotion(instance).forget(files, deadline);
     }
     ServerState state = instance.state();
     if (!state.inRecovery()) {
@@ -77,7 +75,7 @@ final class Attaching {
             ? List.of()
             : unreached(order, WalEnd.at(instance.directory(), settled.get(), state));
     if (!files.isEmpty()) {
-      return forget(files, deadline);
+      return new InterruptedPromotion(instance).forget(files, deadline);
     }
     instance.directory().writeToken(order.token());
     new StandbyNote(instance.directory()).put();
@@ -98,24 +96,6 @@ final class Attaching {
         ? List.of()
         : new TwinTimelines(instance.directory().history())
             .unreached(end.get().timeline().number(), order.lineage());
-  }
-
-  /**
-   * Stops the server and deletes history files. A running server would keep aiming at their
-   * timeline: it would ask for the wrong WAL, and its promotion would copy a file that is gone. If
-   * the upstream has the same timeline, this costs a needless restart.
-   */
-  private EffectOutcome forget(List<Path> files, Deadline deadline)
-      throws SQLException, IOException {
-    if (new Stopping(instance).run(deadline) instanceof EffectOutcome.Failed failed) {
-      return failed;
-    }
-    for (Path file : files) {
-      DurableFiles.delete(file);
-    }
-    return EffectOutcome.failed(
-        "it had the history file of a timeline that may not be the primary's; PostgreSQL starts"
-            + " again without that file, and keeps all its WAL");
   }
 
   /** Attaches a standby that accepts no sessions before it has heard from its primary. */

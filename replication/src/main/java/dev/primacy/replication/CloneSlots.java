@@ -22,9 +22,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replication slots that this node's clones have on their sources. Such a slot keeps the WAL
- * that a clone needs until it has caught up, however long the copy takes. A file beside the agent's
- * state names the slots, so that they are deleted even if the agent starts again meanwhile.
+ * The replication slots that this node's clones and rewinds have on their sources. Such a slot
+ * keeps the WAL that a clone needs until it has caught up, however long the copy takes. A file
+ * beside the agent's state names the slots, so that they are deleted even if the agent starts again
+ * meanwhile.
  */
 final class CloneSlots {
 
@@ -35,6 +36,7 @@ final class CloneSlots {
   private static final long CAUGHT_UP_BYTES = 16L << 20;
   private static final Duration PAUSE = Duration.ofSeconds(10);
   private static final String UNDEFINED_OBJECT = "42704";
+  private static final List<String> EXISTS_OR_NONE_FREE = List.of("42710", "53400", "55000");
 
   private final LocalServerSettings config;
   private final Path note;
@@ -50,10 +52,33 @@ final class CloneSlots {
    * slots of earlier attempts are deleted first, because a server has only a few.
    */
   synchronized List<String> create(Address source) throws IOException {
+    return List.of("--create-slot", "--slot=" + newName(source));
+  }
+
+  /** Lets the source of a rewind keep its WAL, from its last checkpoint on. */
+  synchronized void reserve(Address source) throws IOException, SQLException {
+    try (Connection connection = HistoryFetch.connect(config, source);
+        Statement statement = connection.createStatement()) {
+      Optional<String> earlier =
+          DurableFiles.read(note)
+              .orElse("")
+              .lines()
+              .filter(slot -> slot.startsWith(source + " "))
+              .findFirst();
+      String name = earlier.isPresent() ? earlier.get().split(" ", 2)[1] : newName(source);
+      statement.execute("CREATE_REPLICATION_SLOT " + name + " PHYSICAL RESERVE_WAL");
+    } catch (SQLException e) {
+      if (!EXISTS_OR_NONE_FREE.contains(String.valueOf(e.getSQLState()))) {
+        throw e;
+      }
+    }
+  }
+
+  private String newName(Address source) throws IOException {
     release(Optional.empty());
     String name = PREFIX + Long.toHexString(new SecureRandom().nextLong());
     DurableFiles.write(note, DurableFiles.read(note).orElse("") + source + " " + name + "\n");
-    return List.of("--create-slot", "--slot=" + name);
+    return name;
   }
 
   /**

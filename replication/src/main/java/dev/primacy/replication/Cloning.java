@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -125,10 +126,27 @@ final class Cloning {
                 List.of(config.program("pg_verifybackup").toString(), draft.toString()), deadline))
         .then(() -> {
           new HostFileBackup(config).save();
-          new CopiedDataDirectory(new DataDirectory(draft)).settle(config, source, token);
+          settle(new DataDirectory(draft), deadline);
           DurableFiles.delete(tablespaceNote);
           return EffectOutcome.DONE;
         });
+  }
+
+  /** Waits for a source that stalls now, because a failure would begin the whole copy again. */
+  private void settle(DataDirectory copy, Deadline deadline) throws SQLException, IOException {
+    while (true) {
+      try {
+        new CopiedDataDirectory(copy).settle(instance.config(), source, token);
+        return;
+      } catch (SQLException e) {
+        if (!RewindAttempts.isPassing(e)
+            || deadline
+                .orIn(Duration.ofSeconds(1))
+                .await(Duration.ofMillis(20), deadline::hasPassed)) {
+          throw e;
+        }
+      }
+    }
   }
 
   /** Deletes what earlier clones left behind, so that it does not take the space for this one. */

@@ -1,6 +1,7 @@
 package dev.primacy.replication;
 
 import dev.primacy.core.cluster.Address;
+import dev.primacy.core.cluster.Lsn;
 import dev.primacy.postgres.ConnInfo;
 import dev.primacy.postgres.Deadline;
 import dev.primacy.postgres.EffectOutcome;
@@ -16,7 +17,6 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +24,6 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.FutureTask;
 
 /**
  * The node from which data are copied. Primacy connects to it with the replication role. Each
@@ -45,7 +44,6 @@ final class CopySource {
       from pg_tablespace t, pg_ls_dir('pg_tblspc/' || t.oid, true, false) name
       where name not like 'PG\\_' || current_setting('server_version_num')::int / 10000 || '\\_%'
       """;
-  private static final Duration INTERVAL = Duration.ofMillis(10);
 
   private final LocalServerSettings config;
   private final Address address;
@@ -80,6 +78,9 @@ final class CopySource {
     words.put("user", config.replication().user());
     words.put("dbname", EpochMarkerTable.DATABASE);
     words.put("gssencmode", "disable");
+    // A slow source is waited for. These end the wait for a host that is gone.
+    words.put("keepalives_idle", "30");
+    words.put("keepalives_interval", "30");
     return new ConnInfo(words).text();
   }
 
@@ -91,11 +92,20 @@ final class CopySource {
    */
   EffectOutcome checkpoint(Deadline deadline) throws SQLException, IOException {
     try (Connection connection = connect()) {
+      Optional<String> distrust = OwnDatabase.distrust(connection);
+      if (distrust.isPresent()) {
+        return EffectOutcome.failed(distrust.get());
+      }
+      Statement statement = connection.createStatement(); // ends with the connection
+      try (ResultSet row =
+          statement.executeQuery("select timeline_id from pg_control_checkpoint()")) {
+        if (row.next() && row.getInt(1) == Integer.parseInt(segment(), 0, 8, 16)) {
+          return EffectOutcome.DONE; // another one would only remove WAL
+        }
+      }
       connection.setNetworkTimeout(Runnable::run, 0);
-      FutureTask<EffectOutcome> checkpoint = new FutureTask<>(() -> checkpoint(connection));
-      Thread.ofVirtual().name("checkpoint-of-source").start(checkpoint);
-      if (deadline.await(INTERVAL, checkpoint::isDone)) {
-        return checkpoint.resultNow();
+      if (LongStatement.run(() -> statement.execute("select primacy.checkpoint()"), deadline)) {
+        return EffectOutcome.DONE;
       }
       connection.abort(Runnable::run); // the only way to end the wait of the other thread
       return EffectOutcome.failed(
@@ -103,16 +113,18 @@ final class CopySource {
     }
   }
 
-  private static EffectOutcome checkpoint(Connection connection) {
-    try (Statement statement = connection.createStatement()) {
-      Optional<String> distrust = OwnDatabase.distrust(connection);
-      if (distrust.isPresent()) {
-        return EffectOutcome.failed(distrust.get());
-      }
-      statement.execute("select primacy.checkpoint()");
-      return EffectOutcome.DONE;
-    } catch (SQLException e) {
-      return EffectOutcome.failed(String.valueOf(e.getMessage()));
+  /** Returns whether the source's WAL reaches back to this position. */
+  boolean hasWalFrom(Lsn start) throws SQLException, IOException {
+    String query =
+        """
+        select from pg_ls_dir('pg_wal', true, false) name where length(name) = 24
+        and substr(name, 9) = substr(pg_walfile_name('%s'), 9)
+        """
+            .formatted(new Lsn(start.value() + 1));
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement();
+        ResultSet rows = statement.executeQuery(query)) {
+      return rows.next();
     }
   }
 

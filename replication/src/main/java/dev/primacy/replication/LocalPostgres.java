@@ -126,7 +126,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     turn.lock();
     try {
       instance.beginLook(turn.isEffectWaiting());
-      LocalFacts facts = look.now(copying, trouble);
+      LocalFacts facts = rebuilding.tell(look.now(copying, trouble));
       return turn.isEffectWaiting() || facts.token().isEmpty()
           ? hostSettings.withKnown(facts)
           : kept(facts);
@@ -324,7 +324,9 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     catalog.postpone();
     ServerLogExcerpt log = ServerLogExcerpt.begin(config);
     try {
-      return promoteNow(order, deadline);
+      return new InterruptedPromotion(instance)
+          .checkBeforePromotion(order.timeline(), finalEnd(), deadline)
+          .then(() -> promoteNow(order, deadline));
     } catch (SQLException e) {
       return EffectOutcome.failed("PostgreSQL ended: " + log.failedRecovery().orElseThrow(() -> e));
     }
@@ -348,6 +350,16 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       new DurabilityRuleLoading(instance).noteProven(order.rule());
     }
     return promoted;
+  }
+
+  /** Returns the WAL end of a standby that receives no more WAL; empty if it is not known. */
+  private Optional<Position> finalEnd() throws IOException, SQLException {
+    if (closedEnd().isPresent()) {
+      return closedEnd();
+    }
+    ServerState state = instance.state();
+    Optional<Lsn> end = state.inRecovery() ? notes.settledEnd(state) : Optional.empty();
+    return end.isEmpty() ? Optional.empty() : WalEnd.at(instance.directory(), end.get(), state);
   }
 
   /** Returns the WAL end of a standby that lets nobody in; empty if the server is another one. */

@@ -250,6 +250,7 @@ final class Promoting {
     instance.directory().putStandbySignal();
     ServerState state = state();
     if (isOn(ordered, state)) {
+      new InterruptedPromotion(instance).restoreRenamedSegments(ordered);
       return EffectOutcome.DONE;
     }
     instance.postmaster().ifPresent(p -> p.signal(Libc.SIGQUIT));

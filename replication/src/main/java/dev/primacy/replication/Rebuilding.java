@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.Rewind;
+import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.LocalFacts.Copying;
 import dev.primacy.fencing.Stopping;
 import dev.primacy.monitor.IncarnationObservations;
@@ -12,9 +13,13 @@ import dev.primacy.postgres.Deadline;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.Libc;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.ReplayBlockReason;
+import dev.primacy.postgres.ServerState;
 import dev.primacy.postgres.StandbyNote;
+import dev.primacy.postgres.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.sql.SQLTransientException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -28,11 +33,13 @@ final class Rebuilding {
 
   private static final Duration INTERVAL = Duration.ofMillis(20);
   private static final Duration STALL = Duration.ofSeconds(10);
+  private static final Duration CLEAN_STOP = Duration.ofMinutes(10);
 
   private final LocalInstance instance;
   private final IncarnationObservations notes;
   private final CloneSlots slots;
   private final Consumer<Copying> progress;
+  private final RewindAttempts attempts = new RewindAttempts();
 
   Rebuilding(
       LocalInstance instance,
@@ -92,8 +99,49 @@ final class Rebuilding {
       return EffectOutcome.DONE;
     }
     Rewinding rewinding = new Rewinding(instance, source.get(), order.token(), progress);
+    attempts.begin(order.token());
+    try {
+      EffectOutcome outcome = attempt(rewinding, source.get(), deadline);
+      if (rewinding.isImpossible()) {
+        attempts.giveUp();
+      } else if (outcome instanceof EffectOutcome.Failed failed) {
+        attempts.failed(deadline.hasPassed() || RewindAttempts.isPassing(failed.reason()));
+      }
+      return outcome;
+    } catch (SQLException e) {
+      attempts.failed(RewindAttempts.isPassing(e));
+      throw e;
+    } catch (IOException e) {
+      attempts.failed(deadline.hasPassed());
+      throw e;
+    } finally {
+      if (instance.directory().contents() instanceof DataDirectory.Contents.Data) {
+        instance.beside().journal().delete();
+      }
+    }
+  }
+
+  /** Adds to the facts whether a rewind has failed or was interrupted, and can be tried again. */
+  LocalFacts tell(LocalFacts facts) {
+    boolean hasData = facts.systemId().isPresent();
+    try {
+      return facts.withRewindPending(
+          attempts.isPending(
+              hasData, !hasData && instance.beside().journal().interrupted().isPresent()));
+    } catch (IOException e) {
+      return facts.withTrouble("cannot read the journal of the last rewind: " + e.getMessage());
+    }
+  }
+
+  private EffectOutcome attempt(Rewinding rewinding, Address source, Deadline deadline)
+      throws IOException, SQLException {
     return aside(() -> rewinding.check(deadline))
-        .then(() -> endCleanly(deadline))
+        .then(() ->
+            aside(() -> {
+              slots.reserve(source);
+              return EffectOutcome.DONE;
+            }))
+        .then(() -> rewinding.isRepeated() ? EffectOutcome.DONE : endCleanly(deadline))
         .then(() -> aside(() -> rewinding.prepare(deadline)))
         .then(() -> rewinding.moveAside(deadline))
         .then(() -> aside(() -> rewinding.run(deadline)))
@@ -105,35 +153,75 @@ final class Rebuilding {
    * the WAL end from the control file, which after a crash shows only the last checkpoint.
    */
   private EffectOutcome endCleanly(Deadline deadline) throws IOException, SQLException {
-    return new Starting(instance, notes)
-        .detached(deadline)
+    EffectOutcome started = new Starting(instance, notes).detached(deadline);
+    if (instance.postmaster().flatMap(notes::closedEnd).isPresent()) {
+      return stopFast(deadline); // it lets nobody in, but has replayed all its WAL
+    }
+    return started
         .then(() -> awaitReplayed(deadline))
+        .then(() -> aside(() -> restartpoint(deadline)))
         .then(() -> stopFast(deadline));
   }
 
   private EffectOutcome awaitReplayed(Deadline deadline) throws IOException, SQLException {
-    Lsn before = instance.state().replayed();
-    while (!instance.turn().await(deadline.orIn(STALL), INTERVAL, this::isReplayed)) {
-      Lsn replayed = instance.state().replayed();
-      if (deadline.hasPassed() || replayed.equals(before)) {
-        return EffectOutcome.failed(
-            "the server did not replay its own WAL to the end; see "
-                + instance.config().serverLog());
+    Lsn before = Lsn.ZERO;
+    while (!instance.turn().await(deadline.orIn(STALL), INTERVAL, this::hasReplayEnded)) {
+      ServerState state = instance.state();
+      if (deadline.hasPassed() || state.replayed().equals(before)) {
+        throw notYet(
+            "replayed its own WAL"
+                + state.heldUp().map(why -> " (" + why.words() + ")").orElse(""));
       }
-      before = replayed;
+      before = state.replayed();
     }
-    return EffectOutcome.DONE;
+    return EffectOutcome.doneIf(
+        instance.postmaster().isPresent(),
+        "the server ended while it replayed its own WAL; see " + instance.config().serverLog());
   }
 
-  private boolean isReplayed() throws IOException, SQLException {
-    return instance.state().parkedAt().isPresent();
+  private boolean hasReplayEnded() throws IOException {
+    try {
+      ServerState state = instance.state();
+      if (state.heldUp().filter(ReplayBlockReason.PAUSED::equals).isPresent()) {
+        instance.session().execute("select pg_wal_replay_resume()");
+      } else if (state.heldUp().filter(ReplayBlockReason.IN_CONFLICT::equals).isPresent()) {
+        BlockedReplay.endReaders(instance.session());
+      }
+      return state.parkedAt().isPresent();
+    } catch (SQLException e) {
+      return instance.postmaster().isEmpty(); // otherwise it is only slow
+    }
+  }
+
+  /**
+   * Makes the restartpoint that the stop would make, while a slot keeps the WAL that the rewind
+   * reads. Only a stop without a restartpoint writes the true WAL end into the control file.
+   */
+  private EffectOutcome restartpoint(Deadline deadline) throws IOException, SQLException {
+    try (SuperuserSession session = SuperuserSession.open(instance.config(), STALL)) {
+      session.execute(
+          """
+          select pg_create_physical_replication_slot('primacy_rewind_' || pg_backend_pid(), true, true)
+          where (select count(*) from pg_replication_slots) < current_setting('max_replication_slots')::int
+          """);
+      session.answerAnyTime();
+      return EffectOutcome.doneIf(
+          LongStatement.run(() -> session.execute("checkpoint"), deadline),
+          "the rewind was cancelled before it began");
+    }
   }
 
   private EffectOutcome stopFast(Deadline deadline) throws IOException, SQLException {
     instance.postmaster().ifPresent(p -> p.signal(Libc.SIGINT));
-    Deadline end = deadline.orIn(STALL.multipliedBy(3));
-    return EffectOutcome.doneIf(
-        instance.turn().await(end, INTERVAL, instance::hasEnded),
-        "the server did not stop cleanly; see " + instance.config().serverLog());
+    if (!instance.turn().await(deadline.orIn(CLEAN_STOP), INTERVAL, instance::hasEnded)) {
+      throw notYet("stopped");
+    }
+    return EffectOutcome.DONE;
+  }
+
+  private SQLException notYet(String what) {
+    return new SQLTransientException(
+        "the server has not yet %s; the agent tries again; see %s"
+            .formatted(what, instance.config().serverLog()));
   }
 }

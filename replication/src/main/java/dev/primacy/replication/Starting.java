@@ -67,6 +67,7 @@ final class Starting {
     new OwnedSettings(instance)
         .write(OwnedSettings.detached(instance.config(), directory.majorVersion()));
     directory.putStandbySignal();
+    new InterruptedPromotion(instance).forgetOwn(deadline);
     // These files were prepared for a promotion that did not happen. The server would take them for
     // its ancestry.
     directory.history().forgetPreparations();

@@ -40,7 +40,7 @@ final class WalFetch {
    */
   EffectOutcome into(DataDirectory copy, String first, Lsn until, Deadline deadline)
       throws IOException {
-    Path draft = copy.wal().resolve("primacy.fetch");
+    Path draft = draftIn(copy);
     DurableFiles.deleteTree(draft);
     Files.createDirectory(draft);
     // pg_receivewal has no option for the start. It continues with the newest file that it finds.
@@ -58,6 +58,10 @@ final class WalFetch {
     }
     DurableFiles.deleteTree(draft);
     return received;
+  }
+
+  static Path draftIn(DataDirectory copy) {
+    return copy.wal().resolve("primacy.fetch");
   }
 
   private List<String> command(Path draft, Lsn until) {

@@ -3,7 +3,13 @@ package dev.primacy.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.Address;
+import dev.primacy.core.cluster.DurabilityRule;
+import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.cluster.Position;
+import dev.primacy.core.cluster.Timeline;
 import dev.primacy.core.node.LocalEffect.Clone;
+import dev.primacy.core.node.LocalEffect.Detach;
+import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
@@ -12,6 +18,7 @@ import dev.primacy.postgres.Deadline;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.Libc;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,6 +41,7 @@ class RewindFailuresIT extends RejoinFixture {
     long logged = Files.size(a.config.serverLog());
     a.refuses(new Rewind(b.address(), 41));
     assertThat(a.facts().trouble().orElseThrow()).contains("wal_log_hints");
+    assertThat(a.facts().rewindPending()).isFalse();
     assertThat(Files.size(a.config.serverLog())).as("nothing was started").isEqualTo(logged);
     a.does(new Clone(b.address(), 41));
     parted.follows();
@@ -77,7 +85,10 @@ class RewindFailuresIT extends RejoinFixture {
   @Test
   void nothingIsTouchedWhereTheSourceDoesNotAnswer() throws Exception {
     b.does(new Stop());
-    a.refuses(new Rewind(b.address(), 41));
+    for (int attempt = 0; attempt < 4; attempt++) {
+      a.refuses(new Rewind(b.address(), 41));
+    }
+    assertThat(a.facts().rewindPending()).isTrue();
     a.does(new StartDetached());
     assertThat(DivergedServers.rows(a)).isEqualTo("1 2 3 " + DivergedServers.LOST);
   }
@@ -99,20 +110,84 @@ class RewindFailuresIT extends RejoinFixture {
 
   /** pg_rewind is killed and leaves a directory that looks complete. */
   @Test
-  void aDirectoryWhoseRewindWasCutOffIsNeverStartedAndMakesWayForAClone() throws Exception {
+  void aDirectoryWhoseRewindIsAlwaysCutOffIsNeverStartedAndMakesWayForAClone() throws Exception {
     TestServer cut = a;
-    cut.restartAgent(parted.withRewind("\"$REAL\" \"$@\" && kill -9 $$"));
+    LocalServerSettings failing = parted.withRewind("\"$REAL\" \"$@\" && kill -9 $$");
+    cut.restartAgent(failing);
     cut.refuses(new Rewind(b.address(), 41));
     assertThat(cut.facts().server()).isEqualTo(new ObservedServer.Absent());
     assertThat(cut.facts().token()).isEmpty();
     cut.restartAgent();
     assertThat(cut.facts().server()).isEqualTo(new ObservedServer.Absent());
     cut.refuses(new StartDetached());
-    cut.refuses(new Rewind(b.address(), 41));
-    assertThat(parted.besideData())
-        .containsExactly("data.primacy-quarantine", "data.primacy-rewind-41", "state");
+    cut.restartAgent(failing);
+    for (int attempt = 0; attempt < 3; attempt++) {
+      assertThat(cut.facts().rewindPending()).isTrue();
+      cut.refuses(new Rewind(b.address(), 41));
+    }
+    assertThat(cut.facts().rewindPending()).isFalse();
     cut.does(new Clone(b.address(), 41));
     parted.follows();
     assertThat(parted.besideData()).containsExactly("data", "data.primacy-quarantine", "state");
+  }
+
+  @Test
+  void theDataAreBackInPlaceIfTheConnectionFailsBeforeAnyChange() throws Exception {
+    a.restartAgent(
+        parted.withRewind("exec \"$REAL\" \"$@\" --source-server='host=127.0.0.1 port=1'"));
+    for (int attempt = 0; attempt < 3; attempt++) {
+      a.refuses(new Rewind(b.address(), 41));
+    }
+    assertThat(a.facts().rewindPending()).isTrue();
+    a.does(new StartDetached());
+    TestCluster.await()
+        .until(() -> DivergedServers.rows(a).equals("1 2 3 " + DivergedServers.LOST));
+  }
+
+  @Test
+  void anInterruptedRewindIsRepeatedFromTheNextPrimary() throws Exception {
+    TestServer c = parted.cluster.standby("c", b, 21);
+    b.execute("create table public.big as select generate_series(1, 20000) as n");
+    Lsn written = b.primary().flushed();
+    TestCluster.await().until(() -> !c.standby().replayed().isBefore(written));
+    c.does(new Detach());
+    TestCluster.await().until(() -> c.standby().settled());
+    // The first attempt copies these changes, which the next primary never gets.
+    b.execute(
+        "update public.big set n = 0",
+        "insert into public.t select generate_series(10, 9000)",
+        "checkpoint");
+    a.parameter("work_mem", "9MB");
+    a.restartAgent(parted.withRewind("\"$REAL\" \"$@\" && kill -9 $$"));
+    a.refuses(new Rewind(b.address(), 41));
+    b.kill();
+    c.does(new Promote(new Timeline(3, 4712), 22, DurabilityRule.NONE_REQUIRED));
+
+    a.restartAgent();
+    assertThat(a.facts().rewindPending()).isTrue();
+    a.does(new Rewind(c.address(), 42));
+
+    a.does(new StartDetached());
+    TestCluster.attach(a, c, 43);
+    assertThat(DivergedServers.rows(a)).isEqualTo("1 2 3 4");
+    assertThat(a.sql("select sum(n) from public.big")).isEqualTo("200010000");
+    assertThat(a.sql("show work_mem")).isEqualTo("9MB");
+    assertThat(parted.besideData()).containsExactly("data", "data.primacy-quarantine", "state");
+  }
+
+  @Test
+  void theDataStayIfTheSourceHasRemovedTheWalSinceTheFork() throws Exception {
+    b.execute("select pg_switch_wal()", "checkpoint");
+    Position fork = b.primary().lineage().branches().getFirst();
+    for (int timeline = 1; timeline <= 2; timeline++) {
+      Files.delete(
+          b.config
+              .directory()
+              .wal()
+              .resolve("%08X%016X".formatted(timeline, fork.lsn().value() >> 24)));
+    }
+    a.refuses(new Rewind(b.address(), 41));
+    assertThat(a.facts().rewindPending()).isFalse();
+    assertThat(a.facts().server()).isInstanceOf(ObservedServer.Down.class);
   }
 }

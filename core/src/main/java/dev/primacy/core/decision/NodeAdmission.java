@@ -28,6 +28,7 @@ import dev.primacy.core.node.Goal;
 import dev.primacy.core.node.ObservedServer;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -37,6 +38,9 @@ import java.util.OptionalLong;
  * stream, and orders rebuilds.
  */
 final class NodeAdmission {
+
+  // Before CONFIRM, a clone waits so long for the rewind of another node.
+  private static final Duration LONGEST_REWIND = Duration.ofMinutes(30);
 
   private NodeAdmission() {}
 
@@ -225,21 +229,45 @@ final class NodeAdmission {
     if (view.runningPrimary().isEmpty()) {
       return Optional.empty();
     }
-    for (Map.Entry<NodeId, Node> e : view.state().nodes()) {
-      NodeId id = e.getKey();
-      // A node that cannot follow needs a new copy, even if it has a grant or was copied before.
-      if (needsCopy(view, id) && isRebuiltAsOrdered(view, e) && view.state().mayLoseData(id)) {
-        return Optional.of(new OrderRebuild(id, reason(view, id)));
-      }
-    }
-    return Optional.empty();
+    // A node that cannot follow needs a new copy, even if it has a grant or was copied before.
+    List<OrderRebuild> orders =
+        view.state().nodes().byId().entrySet().stream()
+            .filter(e ->
+                needsCopy(view, e.getKey())
+                    && isRebuiltAsOrdered(view, e)
+                    && view.state().mayLoseData(e.getKey()))
+            .map(e -> new OrderRebuild(e.getKey(), reason(view, e.getKey())))
+            .toList();
+    return orders.stream()
+        .filter(order -> order.reason() != RebuildReason.DIVERGED_BUT_NEEDED)
+        .findFirst()
+        .or(() -> isRewindAwaited(view) ? Optional.empty() : orders.stream().findFirst())
+        .map(order -> order);
+  }
+
+  /** Whether a node is being rewound. After that, the next one can be rewound instead of cloned. */
+  private static boolean isRewindAwaited(ClusterView view) {
+    return !view.operationLasts(LONGEST_REWIND)
+        && view.state().nodes().byId().entrySet().stream()
+            .filter(e ->
+                e.getValue()
+                    .rebuild()
+                    .filter(r -> r.reason() == RebuildReason.DIVERGED)
+                    .isPresent())
+            .anyMatch(e -> view.report(e.getKey()).isPresent());
   }
 
   private static RebuildReason reason(ClusterView view, NodeId id) {
     if (isEmpty(view, id)) {
       return RebuildReason.NO_DATA;
     }
-    return RemovedWal.isNeededBy(view, id) ? RebuildReason.WAL_REMOVED : RebuildReason.DIVERGED;
+    if (RemovedWal.isNeededBy(view, id)) {
+      return RebuildReason.WAL_REMOVED;
+    }
+    boolean needed =
+        view.state().operation() instanceof Promoting
+            && settledStandby(view, id).filter(s -> OtherCopies.areEnough(view, id, s)).isEmpty();
+    return needed ? RebuildReason.DIVERGED_BUT_NEEDED : RebuildReason.DIVERGED;
   }
 
   /** Whether a node can follow the primary only after its data has been replaced. */
@@ -249,7 +277,7 @@ final class NodeAdmission {
         || settledStandby(view, id).filter(s -> !isOnHistory(view, s)).isPresent();
   }
 
-  private static boolean isEmpty(ClusterView view, NodeId id) {
+  static boolean isEmpty(ClusterView view, NodeId id) {
     return view.report(id).filter(r -> r.server() instanceof ObservedServer.Absent).isPresent();
   }
 

@@ -175,7 +175,11 @@ public final class NodeGoals {
       return stand(state, node.grant().get());
     }
     if (node.rebuild().isPresent()) {
-      return rebuild(state, id, node.rebuild().get());
+      Node.Rebuild order = node.rebuild().get();
+      // A node without data has nothing to keep intact, and may repeat an interrupted rewind.
+      boolean mayRewind =
+          order.reason() == RebuildReason.DIVERGED || NodeAdmission.isEmpty(view, id);
+      return rebuild(state, id, order, !mayRewind);
     }
     // A stopped old primary stays stopped while the new one starts, unless it has to acknowledge.
     boolean wasInCharge = state.reigns().stream().anyMatch(r -> r.primary().equals(id));
@@ -199,17 +203,18 @@ public final class NodeGoals {
       return lead(state, reign);
     }
     if (node.rebuild().isPresent()) {
-      return rebuild(state, id, node.rebuild().get());
+      return rebuild(state, id, node.rebuild().get(), false);
     }
     return node.grant().isPresent() ? stand(state, node.grant().get()) : new Goal.Detached();
   }
 
-  private static Goal rebuild(ClusterState state, NodeId id, Node.Rebuild rebuild) {
+  private static Goal rebuild(
+      ClusterState state, NodeId id, Node.Rebuild rebuild, boolean keepsData) {
     if (rebuild.reason() == RebuildReason.ORDERED && !state.mayLoseData(id)) {
       return new Goal.Detached(); // a durability rule still names it; soon none does
     }
     String source = replicationAddress(state, state.reigns().getLast());
-    boolean needed = state.operation() instanceof Promoting || state.isEvidence(id);
+    boolean needed = keepsData || state.isEvidence(id);
     // A rewind relies on the timelines of the old data. Those of void data prove nothing. A rewind
     // does not help a node that only lacks WAL, either: it has nothing to rewind.
     boolean cloneOnly =

@@ -78,7 +78,8 @@ public sealed interface LocalEffect {
   /**
    * Rewinds diverged data to where it left {@code source}'s history, and copies the changes made
    * there since. It starts and stops the server for that, and refuses a primary. An interrupted
-   * rewind leaves {@link ObservedServer.Absent} behind.
+   * rewind leaves {@link ObservedServer.Absent} behind. {@link LocalFacts#rewindPending} tells
+   * whether another attempt can succeed.
    *
    * @param token the number to write into the data directory once it is complete
    */

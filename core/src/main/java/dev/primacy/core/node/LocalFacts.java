@@ -16,6 +16,8 @@ import java.util.OptionalLong;
  * @param exemptions the SQL statements that undo a lowered {@code synchronous_commit} of a role or
  *     database, so that all commits wait for standbys again; empty where none was lowered
  * @param settings what the agent knows about the server's settings
+ * @param rewindPending whether a rewind has failed or was interrupted, and can be tried again; the
+ *     managers are not told
  */
 public record LocalFacts(
     OptionalLong systemId,
@@ -26,7 +28,23 @@ public record LocalFacts(
     Optional<Copying> copying,
     Optional<String> trouble,
     Optional<String> exemptions,
-    ServerSettings settings) {
+    ServerSettings settings,
+    boolean rewindPending) {
+
+  /** Facts without a pending rewind. */
+  public LocalFacts(
+      OptionalLong systemId,
+      OptionalLong token,
+      long incarnation,
+      boolean fsync,
+      ObservedServer server,
+      Optional<Copying> copying,
+      Optional<String> trouble,
+      Optional<String> exemptions,
+      ServerSettings settings) {
+    this(
+        systemId, token, incarnation, fsync, server, copying, trouble, exemptions, settings, false);
+  }
 
   /** Facts without exemptions, and without settings. */
   public LocalFacts(
@@ -54,12 +72,44 @@ public record LocalFacts(
 
   public LocalFacts with(ObservedServer found) {
     return new LocalFacts(
-        systemId, token, incarnation, fsync, found, copying, trouble, exemptions, settings);
+        systemId,
+        token,
+        incarnation,
+        fsync,
+        found,
+        copying,
+        trouble,
+        exemptions,
+        settings,
+        rewindPending);
   }
 
   public LocalFacts with(ServerSettings known) {
     return new LocalFacts(
-        systemId, token, incarnation, fsync, server, copying, trouble, exemptions, known);
+        systemId,
+        token,
+        incarnation,
+        fsync,
+        server,
+        copying,
+        trouble,
+        exemptions,
+        known,
+        rewindPending);
+  }
+
+  public LocalFacts withRewindPending(boolean pending) {
+    return new LocalFacts(
+        systemId,
+        token,
+        incarnation,
+        fsync,
+        server,
+        copying,
+        trouble,
+        exemptions,
+        settings,
+        pending);
   }
 
   public LocalFacts withTrouble(String words) {
@@ -72,7 +122,8 @@ public record LocalFacts(
         copying,
         Optional.of(words),
         exemptions,
-        settings);
+        settings,
+        rewindPending);
   }
 
   /** These facts without the values that change only because time passes. */

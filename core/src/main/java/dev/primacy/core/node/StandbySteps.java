@@ -104,12 +104,16 @@ final class StandbySteps {
   }
 
   /**
-   * Tries a rewind once, and a clone after that. A rewind copies less than a clone, but does not
-   * keep the old data. The clone replaces whatever the rewind left.
+   * Tries a rewind for as long as it can succeed, and a clone after that. A rewind copies less than
+   * a clone, but does not keep the old data. The clone replaces whatever the rewind left.
    */
   private static NodeControllerResult replace(Goal.Rebuild goal, StepContext now) {
     boolean detached = now.server() instanceof Standby s && s.isDetached();
-    if ((detached || now.isDown()) && now.rewound() != goal.order() && !goal.cloneOnly()) {
+    boolean pending = now.facts().rewindPending();
+    boolean wanted = !goal.cloneOnly() && (pending || now.rewound() != goal.order());
+    boolean interrupted =
+        pending && now.server() instanceof Absent && now.facts().token().isEmpty();
+    if (wanted && (detached || now.isDown() || interrupted)) {
       return new Do(new Rewind(goal.source(), goal.order()));
     }
     return now.hasData() && !now.isDown()

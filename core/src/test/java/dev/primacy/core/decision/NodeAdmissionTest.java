@@ -285,6 +285,27 @@ final class NodeAdmissionTest {
                 .given(v -> v.operationMillis(2000)),
             "rebuild a DIVERGED"),
         arguments(
+            "the only second copy of a commit is not rewound",
+            chosenB()
+                .sees("c", aStandby().at("1:99").build())
+                .silent("c", 60_000)
+                .promised("a")
+                .sees("a", diverged)
+                .given(v -> v.operationMillis(2000)),
+            "rebuild a DIVERGED_BUT_NEEDED"),
+        arguments(
+            "of two diverged nodes, the second waits for the rewind of the first",
+            chosenB()
+                .withNode("d", diverged)
+                .apply(new ReplicatedCommand.OrderRebuild(id("a"), RebuildReason.DIVERGED))
+                .sees("c", aStandby().at("1:99").build())
+                .silent("c", 60_000)
+                .promised("a d")
+                .sees("a", diverged)
+                .sees("d", diverged)
+                .given(v -> v.operationMillis(2000)),
+            NOTHING),
+        arguments(
             "but not for a moment's silence",
             chosenB()
                 .silent("c", 60_000)

@@ -159,8 +159,16 @@ final class NodeGoalsTest {
             "what is made anew before CONFIRM keeps the old data until the copy is complete",
             chosen()
                 .sees("a", aStandby().at("1:101").build())
-                .apply(new ReplicatedCommand.OrderRebuild(Texts.node("a"), RebuildReason.DIVERGED)),
+                .apply(
+                    new ReplicatedCommand.OrderRebuild(
+                        Texts.node("a"), RebuildReason.DIVERGED_BUT_NEEDED)),
             "a:Clone(b, 5) b:BePrimary(2 by 1 of (c_5)) c:BeStandby(c_5)"),
+        arguments(
+            "it is rewound if other nodes hold its commits",
+            chosen()
+                .sees("a", aStandby().at("1:101").build())
+                .apply(new ReplicatedCommand.OrderRebuild(Texts.node("a"), RebuildReason.DIVERGED)),
+            "a:Rebuild(b, 5) b:BePrimary(2 by 1 of (c_5)) c:BeStandby(c_5)"),
         arguments(
             "the followers stand under new admissions; the old primary's disk is left in peace",
             chosen(),

@@ -83,6 +83,17 @@ final class RebuildTest {
   }
 
   @Test
+  void repeatsARewindThatCanStillSucceed() {
+    SteppedAgent agent = forgetful(DOWN);
+    assertThat(agent.stepAndPerform(DOWN)).isEqualTo("rewinds to b:5432");
+    assertThat(agent.step(DOWN.withRewindPending(true))).isEqualTo("rewinds to b:5432");
+    LocalFacts interrupted = facts(new ObservedServer.Absent()).build().withRewindPending(true);
+    assertThat(agent(remembering(new Goal.Detached())).step(interrupted))
+        .isEqualTo("rests: NO_DATA");
+    assertThat(forgetful(interrupted).step(interrupted)).isEqualTo("rewinds to b:5432");
+  }
+
+  @Test
   void triesARewindOnceForEachOrder() {
     SteppedAgent agent = forgetful(DOWN);
     assertThat(agent.stepAndPerform(DOWN)).isEqualTo("rewinds to b:5432");

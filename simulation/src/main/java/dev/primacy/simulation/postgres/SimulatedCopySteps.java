@@ -48,6 +48,11 @@ final class SimulatedCopySteps {
    * because no server can use the data of an interrupted one.
    */
   List<Part> rewind(Rewind effect) {
+    if (host.disk() == null && host.isHalfRewound()) {
+      return List.of(
+          () -> Outcome.DONE,
+          () -> host.disk() == null ? bring(effect.source(), effect.token()) : Outcome.FAILED);
+    }
     return List.of(
         () -> source(effect.source()).isPresent() ? Outcome.DONE : Outcome.FAILED,
         () ->

@@ -34,6 +34,7 @@ public final class SimulatedHost {
   private Door door = Door.OPEN;
   private long answersSince;
   private @Nullable SimulatedDataDirectory disk;
+  private boolean halfRewound;
   private @Nullable SimulatedInstance instance;
   private @Nullable SimulatedDataDirectory backup;
   private boolean stubborn;
@@ -355,9 +356,15 @@ public final class SimulatedHost {
   /** Removes the data directory from its place while it is rewound. */
   void moveDiskAside() {
     disk = null;
+    halfRewound = true;
+  }
+
+  boolean isHalfRewound() {
+    return halfRewound;
   }
 
   void disk(SimulatedDataDirectory next) {
+    halfRewound = false;
     disk = next;
   }
 

@@ -45,7 +45,7 @@ public final class SimulatedServer implements LocalServer {
   @Override
   public LocalFacts look() {
     revertSettings();
-    LocalFacts facts = observe();
+    LocalFacts facts = observe().withRewindPending(isRewindPending());
     if (facts.server() instanceof ObservedServer.Standby standby && !acting) {
       keepSentinel();
       if ((standby.upstream().isPresent() || !standby.settled()) && !standby.receiving()) {
@@ -87,6 +87,13 @@ public final class SimulatedServer implements LocalServer {
       disk.names = SimulatedSyncStandbyNames.SENTINEL;
       instance.reload();
     }
+  }
+
+  /** A simulated rewind fails only for reasons that pass. */
+  private boolean isRewindPending() {
+    return host.disk() == null
+        ? host.isHalfRewound()
+        : trouble.filter(words -> words.startsWith("Rewind")).isPresent();
   }
 
   private LocalFacts observe() {
