@@ -42,6 +42,13 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }} had a failover in the last 15 minutes"
 
+      - alert: PrimacyFailoverWouldBeSlow
+        expr: max by (cluster) (primacy_cluster_expected_write_gap_seconds) > 15
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "a failover of {{ $labels.cluster }} would stop writes for a long or unknown time: run primacy check"
+
       - alert: PrimacyNoFailoverPossible
         expr: max by (cluster) (primacy_cluster_failover_possible) == 0
         for: 2m

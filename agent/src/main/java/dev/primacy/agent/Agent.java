@@ -10,6 +10,7 @@ import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.api.v1.ReportsReceived;
 import dev.primacy.api.v1.TellRecord;
 import dev.primacy.core.cluster.Address;
+import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.node.AgentLoop;
 import dev.primacy.core.node.AgentMemory;
@@ -80,6 +81,7 @@ public final class Agent implements AutoCloseable {
   private final RefusalsByManagers refusals;
   private final CompletableFuture<End> ended = new CompletableFuture<>();
   private volatile Optional<AgentGauges.Told> last = Optional.empty();
+  private volatile NodeSettings nodeSettings;
 
   /**
    * Why an agent ended.
@@ -90,6 +92,7 @@ public final class Agent implements AutoCloseable {
 
   private Agent(AgentSettings settings, Runnable onTurn) throws IOException {
     this.settings = settings;
+    nodeSettings = settings.settings();
     Metrics metrics = Metrics.ofAgent(settings.cluster().name(), settings.node().name());
     LocalServerSettings postgres = settings.postgres();
     commits = new AcknowledgedCommitProbe(postgres, evidence::committed);
@@ -225,8 +228,8 @@ public final class Agent implements AutoCloseable {
   }
 
   /**
-   * Takes over the PostgreSQL parameters and client rules of a changed configuration file, without
-   * a restart of anything. Other changes wait for a restart of the agent.
+   * Takes over the PostgreSQL parameters, client rules and tags of a changed configuration file,
+   * without a restart of anything. Other changes wait for a restart of the agent.
    *
    * @param all the settings of all agents of this host
    */
@@ -242,11 +245,13 @@ public final class Agent implements AutoCloseable {
       return;
     }
     server.reconfigure(changed.get().postgres());
+    nodeSettings = settings.withReloadable(changed.get()).settings();
+    server.mayAcknowledge(nodeSettings.acknowledge());
     stir();
     LOG.info("node={} has read its configuration file again", settings.node());
     if (!settings.withReloadable(changed.get()).equals(changed.get())) {
       refuseConfiguration(
-          "parameters and hba apply; restart the agent, so that the other changes apply too");
+          "parameters, hba and tags apply; restart the agent, so that the other changes apply too");
     }
   }
 
@@ -355,7 +360,9 @@ public final class Agent implements AutoCloseable {
         .ifPresent(reason -> ended.complete(new End(reason, false)));
   }
 
-  private void publish(AgentReport report) {
+  private void publish(AgentReport made) {
+    AgentReport report = made.with(nodeSettings); // a reload may have changed the tags
+
     last = Optional.of(new AgentGauges.Told(report, System.nanoTime()));
     AgentMessage message = AgentMessage.newBuilder().setReport(ReportWriter.write(report)).build();
     answer(link -> link.report(message));

@@ -33,7 +33,7 @@ public record AgentSettings(
     managers = List.copyOf(managers);
   }
 
-  /** Returns these settings with the parameters and client rules of {@code changed}. */
+  /** Returns these settings with the parameters, client rules and tags of {@code changed}. */
   AgentSettings withReloadable(AgentSettings changed) {
     return new AgentSettings(
         cluster,
@@ -42,7 +42,7 @@ public record AgentSettings(
         http,
         health,
         postgres.with(changed.postgres.parameters(), changed.postgres.hba()),
-        settings,
+        settings.withTagsOf(changed.settings),
         tls);
   }
 }

@@ -15,6 +15,7 @@ import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.postgres.Libc;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.function.Predicate;
@@ -66,6 +67,57 @@ class HostFileIT {
     assertThat(run.exit()).as(run.toString()).isZero();
     awaitOnAll("max_connections", "60");
     awaitFindings(List::isEmpty);
+  }
+
+  @Test
+  @Order(0)
+  void checkFollowsADelayAnUnloggedTableAndAReloadedTag() throws IOException {
+    NodeId late = CLUSTER.ground().standby(_ -> true);
+    Path file =
+        cluster.plan().nodes().stream()
+            .filter(n -> n.id().equals(late))
+            .findFirst()
+            .orElseThrow()
+            .config();
+    String text = Files.readString(file);
+    var _ = cluster.server(cluster.primary()).sql("create unlogged table public.cart (i int)");
+    try {
+      reload(
+          file,
+          text.replace("max_connections:", "recovery_min_apply_delay: 40s, max_connections:"));
+      awaitCheck(1, "would stop writes for", "because " + late, "recovery_min_apply_delay");
+      reload(
+          file,
+          text.replace(
+              "agent:\n", "agent:\n  tags: {acknowledge: false, promotion: prefer_not}\n"));
+      await()
+          .atMost(RealCluster.SOON)
+          .until(() ->
+              !cluster
+                  .server(cluster.primary())
+                  .sql("show synchronous_standby_names")
+                  .contains(late.name()));
+      awaitCheck(1, "too few standbys would be left to acknowledge");
+    } finally {
+      reload(file, text);
+    }
+    awaitCheck(0, "a failover would work now", "public.cart (0 kB)");
+    var _ = cluster.server(cluster.primary()).sql("drop table public.cart");
+  }
+
+  private void reload(Path file, String text) throws IOException {
+    Files.writeString(file, text);
+    cluster.agentPids().forEach(pid -> Libc.kill(Math.toIntExact(pid), Libc.SIGHUP));
+  }
+
+  private void awaitCheck(int exit, String... words) {
+    await()
+        .atMost(RealCluster.SOON)
+        .untilAsserted(() -> {
+          Run run = Run.of(cluster, "check");
+          assertThat(run.out()).contains(words);
+          assertThat(run.exit()).as(run.toString()).isEqualTo(exit);
+        });
   }
 
   /** The standbys stop to replay then, and cannot be promoted before they are restarted. */

@@ -108,7 +108,10 @@ final class CheckCommand implements Callable<Integer> {
 
   private CheckText check() {
     StatusRequest request =
-        StatusRequest.newBuilder().setCluster(cluster == null ? "" : cluster).build();
+        StatusRequest.newBuilder()
+            .setCluster(cluster == null ? "" : cluster)
+            .setInspect(true)
+            .build();
     // A new client each time, because gRPC waits ever longer before it connects again.
     try (ManagerClient managers = remote.connect()) {
       StatusResponse status = managers.leader(operator -> operator.status(request));

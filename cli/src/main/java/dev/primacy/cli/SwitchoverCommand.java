@@ -5,6 +5,7 @@ import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.cli.output.OperationProblemText;
+import dev.primacy.cli.output.WriteGapText;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -88,8 +89,13 @@ final class SwitchoverCommand implements Runnable {
       Consent.ask(
           shell,
           yes,
-          "Move the primary from %s to %s? Writes pause for about a second, and open transactions are"
-                  .formatted(plan.getFrom(), plan.getTo())
+          "Move the primary from %s to %s? Writes pause for %s, and open transactions are"
+                  .formatted(
+                      plan.getFrom(),
+                      plan.getTo(),
+                      plan.hasWriteGap()
+                          ? WriteGapText.time(plan.getWriteGap())
+                          : "an unknown time")
               + " cancelled.");
       int seconds = Math.min(wait, SECONDS_FOR_OBSTACLES);
       SwitchoverRequests.obstacles(plan)
@@ -149,7 +155,21 @@ final class SwitchoverCommand implements Runnable {
     return Stream.concat(
             plan.getFindingsList().stream()
                 .map(f -> "%s  %s".formatted(f.getPassed() ? "ok" : "NO", f.getFound())),
-            plan.getWarningsList().stream().map(w -> "!!  " + w.getFound()))
+            Stream.concat(
+                writeGap(plan), plan.getWarningsList().stream().map(w -> "!!  " + w.getFound())))
         .toList();
+  }
+
+  private static Stream<String> writeGap(SwitchoverResponse plan) {
+    return Stream.of(plan.getWriteGap())
+        .filter(_ -> plan.hasWriteGap())
+        .map(gap ->
+            "%s  writes would pause for %s%s"
+                .formatted(
+                    WriteGapText.isShort(gap) ? "ok" : "!!",
+                    WriteGapText.time(gap),
+                    gap.getSlowest().isEmpty()
+                        ? ""
+                        : ", until %s has caught up".formatted(gap.getSlowest())));
   }
 }

@@ -4,6 +4,7 @@ import static dev.primacy.metrics.ManagerMetric.CLUSTER_BEGUN_EPOCH;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_COMMIT_WAIT;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_DEGRADED;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_EPOCH;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_EXPECTED_WRITE_GAP;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_FAILOVERS_LEFT;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_FAILOVER_POSSIBLE;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_LAST_CONFIRMED;
@@ -64,8 +65,12 @@ final class ClusterGauges {
         .waiting()
         .ifPresent(
             reason -> page.set(CLUSTER_WAITING, true, cluster, ApiValueMapper.label(reason)));
-    FailoverReadiness.of(view)
-        .ifPresent(ready -> page.set(CLUSTER_FAILOVER_POSSIBLE, ready.possible(), cluster));
+    Optional<FailoverReadiness> readiness = FailoverReadiness.of(view);
+    readiness.ifPresent(ready -> page.set(CLUSTER_FAILOVER_POSSIBLE, ready.possible(), cluster));
+    readiness
+        .flatMap(FailoverReadiness::gap)
+        .map(gap -> gap.unknown() ? Double.POSITIVE_INFINITY : gap.time().toMillis() / MILLIS)
+        .ifPresent(seconds -> page.set(CLUSTER_EXPECTED_WRITE_GAP, seconds, cluster));
     page.set(CLUSTER_FAILOVERS_LEFT, Math.max(0, state.failoversLeft()), cluster);
     page.set(CLUSTER_POLICY_REQUIRED, state.policy().required(), cluster);
     if (state.confirmed().isPresent()) {

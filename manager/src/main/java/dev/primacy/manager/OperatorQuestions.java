@@ -4,6 +4,7 @@ import dev.primacy.api.v1.ExplainRequest;
 import dev.primacy.api.v1.ExplainResponse;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.NodeProblem;
+import dev.primacy.api.v1.PreflightWarning;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.core.cluster.AllClusters;
@@ -13,6 +14,8 @@ import dev.primacy.core.cluster.Names;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.OperationRecord;
 import dev.primacy.core.decision.ClusterView;
+import dev.primacy.core.decision.FailoverWarnings;
+import dev.primacy.core.decision.SwitchoverWarning.Inspected;
 import dev.primacy.manager.ControlLoop.Snapshot;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.ApiValueMapper;
@@ -25,7 +28,10 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /** Answers the requests that change nothing, from the newest state that this manager has seen. */
 record OperatorQuestions(
@@ -52,6 +58,37 @@ record OperatorQuestions(
     }
     lost().forEach((id, nodes) -> response.addLost(ClusterStatusMapper.lost(id, nodes)));
     return response.build();
+  }
+
+  /** Also asks the agents what applications would lack on another primary, all clusters at once. */
+  StatusResponse inspectedStatus(String cluster) {
+    StatusResponse.Builder response = status(cluster).toBuilder();
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      var found =
+          response.getClustersList().stream()
+              .map(each -> snapshot(each.getName()).view())
+              .map(view -> CompletableFuture.supplyAsync(() -> warnings(view), threads))
+              .toList();
+      for (int i = 0; i < found.size(); i++) {
+        response.getClustersBuilder(i).addAllWarnings(found.get(i).join());
+      }
+    }
+    return response.build();
+  }
+
+  private List<PreflightWarning> warnings(ClusterView view) {
+    List<NodeId> nodes = FailoverWarnings.toInspect(view);
+    if (nodes.isEmpty()) {
+      return List.of();
+    }
+    var found = agents.inspections().of(view.state().id(), nodes);
+    List<Inspected> all =
+        IntStream.range(0, nodes.size())
+            .mapToObj(i -> new Inspected(nodes.get(i), found.get(i)))
+            .toList();
+    return FailoverWarnings.of(view, all.getFirst(), all.subList(1, all.size())).stream()
+        .map(SwitchoverHandler::warning)
+        .toList();
   }
 
   ExplainResponse explain(ExplainRequest request) {

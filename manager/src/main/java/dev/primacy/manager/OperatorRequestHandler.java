@@ -88,7 +88,12 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
 
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> answer) {
-    answer(answer, () -> questions.status(request.getCluster()));
+    answer(
+        answer,
+        () ->
+            request.getInspect() && leaderElsewhere().isEmpty()
+                ? questions.inspectedStatus(request.getCluster())
+                : questions.status(request.getCluster()));
   }
 
   @Override

@@ -15,8 +15,10 @@ import dev.primacy.core.decision.ClusterView;
 import dev.primacy.core.decision.SwitchoverPreflight;
 import dev.primacy.core.decision.SwitchoverWarning;
 import dev.primacy.core.decision.SwitchoverWarning.Inspected;
+import dev.primacy.core.decision.WriteGap;
 import dev.primacy.core.node.ServerActivity;
 import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.ReplayMapper;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -28,6 +30,10 @@ import java.util.OptionalLong;
 final class SwitchoverHandler {
 
   private static final int MOST_TRIES = 5;
+  private static final SwitchoverWarning NOBODY_LEFT =
+      new SwitchoverWarning(
+          SwitchoverWarning.Kind.WRITES_AT_RISK,
+          "writes would not continue, because too few other nodes run with acknowledge: true");
 
   /**
    * Asks the agents of these nodes for backups, long transactions and other activity that a
@@ -75,7 +81,14 @@ final class SwitchoverHandler {
       List<SwitchoverPreflight.Finding> findings = SwitchoverPreflight.of(log.view(cluster), to);
       boolean clear = findings.stream().allMatch(SwitchoverPreflight.Finding::passed);
       if (request.getDryRun()) {
-        return answer(from, to, findings, 0).addAllWarnings(warnings(cluster, from, to)).build();
+        SwitchoverResponse.Builder plan =
+            answer(from, to, findings, 0).addAllWarnings(warnings(cluster, from, to));
+        if (clear) {
+          WriteGap.ofSwitchover(view, to)
+              .map(ReplayMapper::write)
+              .ifPresentOrElse(plan::setWriteGap, () -> plan.addWarnings(warning(NOBODY_LEFT)));
+        }
+        return plan.build();
       }
       if (!clear) {
         return answer(from, to, findings, 0).build();
@@ -150,11 +163,14 @@ final class SwitchoverHandler {
     return SwitchoverWarning.of(
             new Inspected(from, found.getFirst()), new Inspected(to, found.getLast()))
         .stream()
-        .map(w ->
-            PreflightWarning.newBuilder()
-                .setKind(ApiEnums.WARNING.write(w.kind()))
-                .setFound(w.found())
-                .build())
+        .map(SwitchoverHandler::warning)
         .toList();
+  }
+
+  static PreflightWarning warning(SwitchoverWarning warning) {
+    return PreflightWarning.newBuilder()
+        .setKind(ApiEnums.WARNING.write(warning.kind()))
+        .setFound(warning.found())
+        .build();
   }
 }

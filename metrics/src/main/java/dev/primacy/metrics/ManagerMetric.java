@@ -183,11 +183,18 @@ public enum ManagerMetric implements Metric {
       "1 for the reason why the managers take no further action now, as `explain` shows it.",
       "cluster",
       "reason"),
+  CLUSTER_EXPECTED_WRITE_GAP(
+      "primacy_cluster_expected_write_gap_seconds",
+      GAUGE,
+      LEADING_MANAGER,
+      "How long writes would pause if the primary's host were lost now; +Inf if that is unknown."
+          + " No series while no failover is possible, or the primary is not healthy.",
+      "cluster"),
   CLUSTER_FAILOVER_POSSIBLE(
       "primacy_cluster_failover_possible",
       GAUGE,
       LEADING_MANAGER,
-      "1 while the running standbys would suffice for an automatic failover if the primary failed"
+      "1 while writes would continue by an automatic failover if the primary failed"
           + " now; 0 while they would not. No series while the primary is being replaced.",
       "cluster"),
   CLUSTER_FAILOVERS_LEFT(

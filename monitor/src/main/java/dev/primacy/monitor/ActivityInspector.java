@@ -1,6 +1,7 @@
 package dev.primacy.monitor;
 
 import dev.primacy.core.node.ServerActivity;
+import dev.primacy.postgres.Deadline;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.SuperuserSession;
 import java.sql.SQLException;
@@ -19,6 +20,8 @@ import java.util.TreeSet;
 public final class ActivityInspector {
 
   private static final Duration ANSWER = Duration.ofSeconds(1);
+  // Leaves time for the answer to reach the manager that waits for it.
+  private static final Duration INVENTORY_WAIT = Duration.ofMillis(800);
   private static final int FIRST_WITH_DATABASE_COLLATIONS = 150000;
 
   private static final String BURDENS =
@@ -51,6 +54,7 @@ public final class ActivityInspector {
 
   private final LocalServerSettings config;
   private final Duration longAs;
+  private final RecentInventory inventory;
 
   public ActivityInspector(LocalServerSettings config) {
     this(config, ServerActivity.LONG_TRANSACTION);
@@ -62,6 +66,7 @@ public final class ActivityInspector {
   public ActivityInspector(LocalServerSettings config, Duration longAs) {
     this.config = config;
     this.longAs = longAs;
+    this.inventory = new RecentInventory(() -> InventoryScan.of(config));
   }
 
   /** The activity that was found within about a second, or the reason why that failed. */
@@ -72,9 +77,10 @@ public final class ActivityInspector {
   }
 
   public Result inspect() {
+    Deadline due = Deadline.in(INVENTORY_WAIT);
     try (SuperuserSession session = SuperuserSession.open(config, ANSWER)) {
       session.execute("set statement_timeout = " + ANSWER.toMillis());
-      return new Result.Found(inspect(session));
+      return new Result.Found(inspect(session).with(inventory.by(due)));
     } catch (SQLException e) {
       return new Result.Failed(String.valueOf(e.getMessage()));
     }

@@ -8,7 +8,9 @@ import dev.primacy.core.cluster.Timeline;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.LocalFacts.Copying;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.ReplayPace;
 import dev.primacy.core.node.ServerSettings;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.postgres.AutoConf;
 import dev.primacy.postgres.Checkpoints;
 import dev.primacy.postgres.ConnInfo;
@@ -17,6 +19,7 @@ import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.Postmaster;
+import dev.primacy.postgres.ReplayBlockReason;
 import dev.primacy.postgres.ServerState;
 import dev.primacy.postgres.StandbyNote;
 import dev.primacy.postgres.TwinTimelines;
@@ -57,6 +60,7 @@ public final class LocalFactsCollector implements AutoCloseable {
   private final DataMountCheck volume;
   private boolean volumeNoted;
   private TwinTimelines twins;
+  private ReplayMeter replay = new ReplayMeter();
 
   public LocalFactsCollector(
       LocalInstance instance,
@@ -187,6 +191,7 @@ public final class LocalFactsCollector implements AutoCloseable {
     Optional<Postmaster> running = instance.postmaster();
     if (notes.turnTo(running.map(Postmaster::incarnation).orElse(0L))) {
       marker.forgetReplayed();
+      replay = new ReplayMeter();
       twins = new TwinTimelines(instance.directory().history());
       markerReadAt = Lsn.ZERO;
     }
@@ -289,7 +294,16 @@ public final class LocalFactsCollector implements AutoCloseable {
         notes.heardMillisAgo(),
         state.replayed(),
         replayedMarker(state.replayed()),
-        upstream.isPresent() && state.parkedAt().isPresent() && !state.streaming());
+        upstream.isPresent() && state.parkedAt().isPresent() && !state.streaming(),
+        pace(state, end.get().lsn()));
+  }
+
+  private ReplayPace pace(ServerState state, Lsn end) {
+    MonoTime now = new MonoTime(System.nanoTime());
+    return new ReplayPace(
+        replay.see(now, end, state.replayed(), state.heldUp().isPresent()),
+        Duration.ofMillis(state.settings().applyDelayMillis()),
+        state.heldUp().equals(Optional.of(ReplayBlockReason.PAUSED)));
   }
 
   /**

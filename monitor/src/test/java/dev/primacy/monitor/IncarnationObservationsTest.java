@@ -159,7 +159,8 @@ class IncarnationObservationsTest {
         streaming ? Optional.of(5L) : Optional.empty(),
         parkedAt.map(Lsn::new),
         heldUp,
-        new ServerState.Settings("", "", restoreCommand, true, false, 16 << 20, Optional.empty()),
+        new ServerState.Settings(
+            "", "", restoreCommand, true, false, 16 << 20, 0, Optional.empty()),
         List.of());
   }
 }

@@ -57,6 +57,7 @@ public record ServerState(
       boolean fsync,
       boolean archiving,
       long segmentBytes,
+      long applyDelayMillis,
       Optional<String> exemptions) {
 
     static Settings read(ResultSet row) throws SQLException {
@@ -67,6 +68,7 @@ public record ServerState(
           row.getBoolean("fsync"),
           row.getBoolean("archiving"),
           row.getLong("segment_bytes"),
+          row.getLong("apply_delay"),
           Optional.ofNullable(row.getString("exemptions")));
     }
   }
@@ -100,6 +102,8 @@ public record ServerState(
               current_setting('fsync') = 'on' as fsync,
               current_setting('archive_mode') <> 'off' as archiving,
               pg_size_bytes(current_setting('wal_segment_size')) as segment_bytes,
+                   (extract(epoch from current_setting('recovery_min_apply_delay')::interval)
+                     * 1000)::bigint as apply_delay,
               (select string_agg(format('alter %s reset synchronous_commit', coalesce(nullif(
                    concat_ws(' in ', 'role ' || quote_ident(rolname),
                      'database ' || quote_ident(datname)), ''), 'role all')), '; ')

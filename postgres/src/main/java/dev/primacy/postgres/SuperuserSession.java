@@ -2,6 +2,8 @@ package dev.primacy.postgres;
 
 import java.io.IOException;
 import java.net.SocketTimeoutException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -115,7 +117,9 @@ public final class SuperuserSession implements AutoCloseable {
       throw new SQLException("the version of PostgreSQL is unknown: " + e, "08001", e);
     }
     properties.putAll(more);
-    Connection connection = DRIVER.connect("jdbc:postgresql://localhost/" + database, properties);
+    // Any role with CREATEDB can name a database so that it would add parameters to the URL.
+    String encoded = URLEncoder.encode(database, StandardCharsets.UTF_8);
+    Connection connection = DRIVER.connect("jdbc:postgresql://localhost/" + encoded, properties);
     if (connection == null) {
       throw new IllegalStateException("the driver does not know its own URL");
     }

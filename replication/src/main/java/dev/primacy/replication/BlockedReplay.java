@@ -47,7 +47,7 @@ final class BlockedReplay {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   private final LocalInstance instance;
-  private final boolean acknowledges;
+  private volatile boolean acknowledges;
   private Deadline next = Deadline.in(Duration.ZERO);
 
   /**
@@ -56,6 +56,10 @@ final class BlockedReplay {
   BlockedReplay(LocalInstance instance, boolean acknowledges) {
     this.instance = instance;
     this.acknowledges = acknowledges;
+  }
+
+  void mayAcknowledge(boolean may) {
+    acknowledges = may;
   }
 
   /** Removes what blocks the replay if it has to, at once if no WAL receiver runs. */

@@ -195,6 +195,11 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     instance.reconfigure(changed);
   }
 
+  /** Takes over a changed tag {@code acknowledge}. May be called from any thread. */
+  public void mayAcknowledge(boolean may) {
+    blockedReplay.mayAcknowledge(may);
+  }
+
   /**
    * Reports from now on that a changed configuration was refused, and why. May be called from any
    * thread.

@@ -3,7 +3,9 @@ package dev.primacy.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.node.ServerActivity;
+import dev.primacy.core.node.ServerInventory;
 import dev.primacy.monitor.ActivityInspector;
+import dev.primacy.monitor.InventoryScan;
 import dev.primacy.postgres.Deadline;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.Libc;
@@ -42,7 +44,7 @@ class ActivityInspectorIT {
 
   private static ServerActivity inspect(TestServer server, Duration longAs) {
     return switch (new ActivityInspector(server.config, longAs).inspect()) {
-      case ActivityInspector.Result.Found(var found) -> found;
+      case ActivityInspector.Result.Found(var found) -> found.with(ServerInventory.EMPTY);
       case ActivityInspector.Result.Failed(var reason) -> throw new AssertionError(reason);
     };
   }
@@ -146,5 +148,41 @@ class ActivityInspectorIT {
       assertThat(found.oldestTransaction()).isPositive();
     }
     assertThat(inspect(a, Duration.ZERO).longTransactions()).isZero();
+  }
+
+  /** Both servers share one host, so the catalogs are made to name what it lacks. */
+  @Test
+  void findsWhatApplicationsWouldLackInEveryDatabase() throws Exception {
+    String odd = "a/b?user=x +";
+    a.execute(
+        "create database shop",
+        "update pg_database set datcollate = 'xx_XX' where datname = 'shop'",
+        "create database \"" + odd + "\"");
+    try (SuperuserSession session = SuperuserSession.open(a.config, odd, TestServer.PATIENCE)) {
+      session.execute(
+          """
+          create collation public."o'dd?" (locale = 'C');
+          create unlogged table public.cart (name text collate public."o'dd?");
+          insert into public.cart values ('one');
+          update pg_collation set collcollate = 'xx_XX', collctype = 'xx_XX' where oid >= 16384;
+          create extension hstore schema public;
+          update pg_proc set probin = '$libdir/gone' where proname = 'akeys'
+          """);
+      TestServer b = cluster.standby("b", a, 11);
+      session.execute("begin; lock table public.cart");
+
+      assertThat(inventory(a).unlogged()).containsExactly(odd + ".public.cart (8 kB)");
+      assertThat(inventory(b).missing())
+          .satisfiesExactly(
+              library -> assertThat(library).isEqualTo("the library $libdir/gone"),
+              collation -> assertThat(collation).contains("collation", "o'dd?"),
+              database -> assertThat(database).contains("database shop with the locale xx_XX"));
+    }
+    a.execute("drop database \"" + odd + "\"", "create database another");
+  }
+
+  private static ServerInventory inventory(TestServer server) {
+    return TestCluster.await()
+        .until(() -> InventoryScan.of(server.config), ServerInventory::complete);
   }
 }

@@ -2,6 +2,7 @@ package dev.primacy.wire;
 
 import dev.primacy.api.v1.Absence;
 import dev.primacy.api.v1.Automation;
+import dev.primacy.api.v1.FailoverBlocker;
 import dev.primacy.api.v1.FailoverCheck;
 import dev.primacy.api.v1.Fencing;
 import dev.primacy.api.v1.OperationPhase;
@@ -95,6 +96,9 @@ public final class ApiEnums {
 
   public static final EnumMapping<FailoverReadiness.Obstacle, TakeoverObstacle> TAKEOVER_OBSTACLE =
       EnumMapping.of(FailoverReadiness.Obstacle.class, TakeoverObstacle.class);
+
+  public static final EnumMapping<FailoverReadiness.Blocker, FailoverBlocker> FAILOVER_BLOCKER =
+      EnumMapping.of(FailoverReadiness.Blocker.class, FailoverBlocker.class);
 
   public static final EnumMapping<Verdict, dev.primacy.api.v1.Verdict> VERDICT =
       EnumMapping.of(Verdict.class, dev.primacy.api.v1.Verdict.class);

@@ -52,6 +52,14 @@ public final class ClusterStatusMapper {
         .forEach(builder::addEvidence);
     Optional<FailoverReadiness> readiness = FailoverReadiness.of(view);
     readiness.map(FailoverReadiness::possible).ifPresent(builder::setFailoverPossible);
+    readiness
+        .flatMap(FailoverReadiness::blocker)
+        .map(ApiEnums.FAILOVER_BLOCKER::write)
+        .ifPresent(builder::setFailoverBlocker);
+    readiness
+        .flatMap(FailoverReadiness::gap)
+        .map(ReplayMapper::write)
+        .ifPresent(builder::setWriteGap);
     state.nodes().ids().forEach(id -> builder.addNodes(NodeStatusMapper.of(view, id, readiness)));
     return builder.build();
   }

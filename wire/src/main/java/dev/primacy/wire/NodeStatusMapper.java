@@ -73,6 +73,12 @@ public final class NodeStatusMapper {
         .map(r -> r.obstacles().get(id))
         .map(ApiEnums.TAKEOVER_OBSTACLE::write)
         .ifPresent(builder::setTakeoverObstacle);
+    view.report(id)
+        .ifPresent(report -> {
+          if (report.server() instanceof ObservedServer.Standby s) {
+            builder.setReplayBacklogBytes(s.backlog()).setReplayPace(ReplayMapper.write(s.pace()));
+          }
+        });
     return builder.build();
   }
 

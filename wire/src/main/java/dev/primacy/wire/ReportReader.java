@@ -131,7 +131,8 @@ public final class ReportReader {
         standby.hasHeardMillisAgo() ? Optional.of(standby.getHeardMillisAgo()) : Optional.empty(),
         new Lsn(standby.getReplayed()),
         new Epoch(standby.getMarker()),
-        standby.getLacksWal());
+        standby.getLacksWal(),
+        ReplayMapper.read(standby.getPace()));
   }
 
   private static ObservedServer primary(dev.primacy.api.v1.Server.Primary primary) {

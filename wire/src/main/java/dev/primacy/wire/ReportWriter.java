@@ -99,7 +99,8 @@ public final class ReportWriter {
             .setReceiving(standby.receiving())
             .setReplayed(standby.replayed().value())
             .setMarker(standby.marker().number())
-            .setLacksWal(standby.lacksWal());
+            .setLacksWal(standby.lacksWal())
+            .setPace(ReplayMapper.write(standby.pace()));
     standby.upstream().map(ReportWriter::upstream).ifPresent(builder::setUpstream);
     standby.heardMillisAgo().ifPresent(builder::setHeardMillisAgo);
     return builder.build();

@@ -1,6 +1,7 @@
 package dev.primacy.wire;
 
 import dev.primacy.core.node.ServerActivity;
+import dev.primacy.core.node.ServerInventory;
 import java.time.Duration;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -20,6 +21,11 @@ public final class ServerActivityMapper {
         .setBackups(found.backups())
         .putAllCollations(found.collations())
         .addAllReplicationSlots(found.replicationSlots())
+        .addAllMissing(found.inventory().missing())
+        .addAllUnlogged(found.inventory().unlogged())
+        .putAllSettings(found.inventory().settings())
+        .addAllClientRules(found.inventory().clientRules())
+        .setIncomplete(!found.inventory().complete())
         .build();
   }
 
@@ -32,6 +38,12 @@ public final class ServerActivityMapper {
         found.getPreparedTransactions(),
         found.getBackups(),
         new TreeMap<>(found.getCollationsMap()),
-        new TreeSet<>(found.getReplicationSlotsList()));
+        new TreeSet<>(found.getReplicationSlotsList()),
+        new ServerInventory(
+            found.getMissingList(),
+            found.getUnloggedList(),
+            new TreeMap<>(found.getSettingsMap()),
+            found.getClientRulesList(),
+            !found.getIncomplete()));
   }
 }

@@ -16,6 +16,7 @@ public final class CheckText {
 
   private final List<String> passed = new ArrayList<>();
   private final List<String> problems = new ArrayList<>();
+  private final List<String> warnings = new ArrayList<>();
 
   private CheckText() {}
 
@@ -36,11 +37,12 @@ public final class CheckText {
     return !problems.isEmpty();
   }
 
-  /** Returns the problems first, and then what is as it should be. */
+  /** Returns the problems first, then the warnings, and then what is as it should be. */
   public List<String> lines(TerminalCapabilities style, boolean problemsOnly) {
     List<String> lines = new ArrayList<>();
     problems.forEach(p -> lines.add(style.paint(Tone.BAD, "problem  ") + style.plain(p)));
     if (!problemsOnly) {
+      warnings.forEach(w -> lines.add(style.paint(Tone.UNSETTLED, "warning  ") + style.plain(w)));
       passed.forEach(p -> lines.add(style.paint(Tone.GOOD, "ok       ") + p));
     }
     return List.copyOf(lines);
@@ -70,11 +72,18 @@ public final class CheckText {
     }
     if (TakeoverText.isImpossible(cluster)) {
       problems.add(name + TakeoverText.ofImpossible(cluster));
-    } else if (cluster.hasFailoverPossible()) {
-      String ready = TakeoverText.ready(cluster);
-      passed.add(
-          name + "a failover would work now, " + (ready.isEmpty() ? "but slowly" : "to " + ready));
+    } else if (WriteGapText.isProblem(cluster)) {
+      problems.add(name + WriteGapText.of(cluster));
+    } else if (!WriteGapText.isShort(cluster.getWriteGap())) {
+      warnings.add(name + WriteGapText.of(cluster));
+    } else if (TakeoverText.isAssured(cluster)) {
+      passed.add(name + WriteGapText.of(cluster));
     }
+    WriteGapText.otherReplays(cluster).forEach(line -> warnings.add(name + line));
+    cluster
+        .getWarningsList()
+        .forEach(w ->
+            (TakeoverText.breaksApplications(w) ? problems : warnings).add(name + w.getFound()));
     FailoverDelayText.of(cluster.getName(), cluster.getPrimary(), cluster.getFailoverBudget())
         .forEach(line -> problems.add(name + line));
     PoolersText.summary(cluster).ifPresent(line -> passed.add(name + line));

@@ -105,6 +105,7 @@ final class EnumText {
       case STANDING_EQUAL ->
           "holds as much WAL, but its promotion priority, zone or name ranks it lower";
       case STANDING_BEHIND -> "holds less WAL";
+      case STANDING_MORE_TO_REPLAY -> "holds as much WAL, but has more of it left to replay";
       case STANDING_EXCLUDED -> "its settings forbid its promotion";
       case STANDING_REINSTATABLE -> "was primary and still runs";
       case STANDING_UNSPECIFIED, UNRECOGNIZED -> "unknown to this version of primacy";

@@ -45,6 +45,9 @@ public final class ExplainText {
       cluster.getNodesList().stream()
           .flatMap(node -> TakeoverText.obstacle(cluster, node).stream())
           .forEach(line -> text.title("standby", line));
+      cluster.getNodesList().stream()
+          .flatMap(node -> WriteGapText.replay(node).stream())
+          .forEach(line -> text.title("replay", line));
     }
     return List.copyOf(text.lines);
   }

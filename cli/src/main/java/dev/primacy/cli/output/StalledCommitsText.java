@@ -30,7 +30,12 @@ final class StalledCommitsText {
     return cluster.getCommitWait().getMissingCount() == 0
         ? "no standby is ready to acknowledge them"
         : cluster.getCommitWait().getMissingList().stream()
-            .map(m -> m.getNode() + " " + words(m, state(cluster, m.getNode())))
+            .map(m ->
+                m.getNode()
+                    + " "
+                    + (replaysFirst(cluster, m)
+                        ? "must replay its WAL before it connects to the primary"
+                        : words(m, state(cluster, m.getNode()))))
             .collect(joining(", "));
   }
 
@@ -51,7 +56,7 @@ final class StalledCommitsText {
     }
     String first =
         wait.getMissingList().stream()
-            .filter(m -> m.getAbsence() != Absence.ABSENCE_CATCHING_UP)
+            .filter(m -> m.getAbsence() != Absence.ABSENCE_CATCHING_UP && !replaysFirst(cluster, m))
             .map(MissingSyncStandby::getNode)
             .findFirst()
             .orElse("");
@@ -73,5 +78,12 @@ final class StalledCommitsText {
         .findFirst()
         .orElse("unknown")
         .replace('_', ' ');
+  }
+
+  private static boolean replaysFirst(ClusterStatus cluster, MissingSyncStandby missing) {
+    return missing.getAbsence() == Absence.ABSENCE_NOT_CONNECTED
+        && cluster.getNodesList().stream()
+            .filter(n -> n.getName().equals(missing.getNode()) && n.getReplayBacklogBytes() > 0)
+            .anyMatch(n -> WriteGapText.replay(n).isPresent());
   }
 }

@@ -84,6 +84,13 @@ public final class StatusText {
     if (managed && isSteady(cluster) && TakeoverText.isImpossible(cluster)) {
       lines.add("  " + style.paint(Tone.BAD, TakeoverText.ofImpossible(cluster)));
     }
+    if (managed && !WriteGapText.isShort(cluster.getWriteGap())) {
+      lines.add("  " + style.paint(Tone.UNSETTLED, WriteGapText.of(cluster)));
+    } else if (managed && TakeoverText.isAssured(cluster)) {
+      lines.add("  a failover would pause writes for " + WriteGapText.time(cluster.getWriteGap()));
+    }
+    WriteGapText.otherReplays(cluster)
+        .forEach(line -> lines.add("  " + style.paint(Tone.UNSETTLED, line)));
     if (NEEDS_OPERATOR.contains(cluster.getWaiting())) {
       lines.add(
           "  writes probably fail until this is solved; to see what is missing:"
@@ -153,6 +160,7 @@ public final class StatusText {
         EnumText.tone(cluster.getVerdict()) == Tone.UNSETTLED
             || FailoverDelayText.isDelayed(cluster.getFailoverBudget())
             || cluster.getNodesList().stream().anyMatch(StatusText::runsWithTrouble)
+            || WriteGapText.isProblem(cluster)
             || !PoolersText.problems(cluster).isEmpty();
     return isSteady(cluster) && hasProblem
         ? style.paint(Tone.BAD, NEEDS_ATTENTION)

@@ -5,6 +5,8 @@ import static java.util.stream.Collectors.joining;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.PreflightWarning;
+import dev.primacy.api.v1.PreflightWarningKind;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.TakeoverObstacle;
 import java.util.Optional;
@@ -23,6 +25,20 @@ final class TakeoverText {
     return cluster.hasFailoverPossible() && !cluster.getFailoverPossible();
   }
 
+  /** Whether a failover is expected to work, and nothing else in the status speaks against that. */
+  static boolean isAssured(ClusterStatus cluster) {
+    return cluster.hasWriteGap()
+        && !cluster.hasCommitWait()
+        && cluster.getWarningsList().stream().noneMatch(TakeoverText::breaksApplications)
+        && cluster.getNodesList().stream()
+            .filter(node -> node.getName().equals(cluster.getWriteGap().getCandidate()))
+            .noneMatch(node -> isObstacle(node.getTakeoverObstacle()));
+  }
+
+  static boolean breaksApplications(PreflightWarning warning) {
+    return warning.getKind() == PreflightWarningKind.PREFLIGHT_WARNING_KIND_MISSING_ON_HOST;
+  }
+
   /** Returns the obstacle in a few words, for a table. */
   static String brief(TakeoverObstacle obstacle) {
     return switch (obstacle) {
@@ -32,6 +48,7 @@ final class TakeoverText {
       case TAKEOVER_OBSTACLE_PROMOTION_FORBIDDEN -> "never promoted";
       case TAKEOVER_OBSTACLE_NOT_STREAMING -> "not streaming";
       case TAKEOVER_OBSTACLE_NOT_SYNC_STANDBY -> "not synchronous";
+      case TAKEOVER_OBSTACLE_NEVER_SYNC_STANDBY -> "never synchronous";
       case TAKEOVER_OBSTACLE_SETTINGS_TOO_LOW -> "settings too low";
       case TAKEOVER_OBSTACLE_UNSPECIFIED, UNRECOGNIZED -> "cannot take over";
     };
@@ -41,8 +58,21 @@ final class TakeoverText {
   static String ofImpossible(ClusterStatus cluster) {
     return cluster.getWaiting() == NoActionReason.NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT
         ? "writes stop until %s is back, or a standby can take over".formatted(cluster.getPrimary())
-        : "if %s fails now, writes stop until it is back, because no standby can take over"
-            .formatted(cluster.getPrimary());
+        : "if %s fails now, writes stop until it is back, because %s"
+            .formatted(cluster.getPrimary(), blocker(cluster));
+  }
+
+  private static String blocker(ClusterStatus cluster) {
+    return switch (cluster.getFailoverBlocker()) {
+      case FAILOVER_BLOCKER_AUTOMATION_OFF -> "automatic failover is switched off";
+      case FAILOVER_BLOCKER_EXCLUDED_NODE_AHEAD ->
+          "only a standby with promotion: must_not holds all WAL";
+      case FAILOVER_BLOCKER_TOO_FEW_TO_ACKNOWLEDGE ->
+          "too few standbys would be left to acknowledge the commits of a new primary; start or"
+              + " add a standby with acknowledge: true";
+      case FAILOVER_BLOCKER_NO_CANDIDATE, FAILOVER_BLOCKER_UNSPECIFIED, UNRECOGNIZED ->
+          "no standby can take over";
+    };
   }
 
   /** Returns why a standby could not take over; empty if it could, or was never meant to. */
@@ -52,19 +82,21 @@ final class TakeoverText {
         : Optional.empty();
   }
 
-  /** Returns the names of the standbys that could take over. */
-  static String ready(ClusterStatus cluster) {
+  /** Returns the names of the standbys that could take over, besides the best one. */
+  static String alsoReady(ClusterStatus cluster) {
     return cluster.getNodesList().stream()
         .filter(node -> node.getRole() == Role.ROLE_STANDBY)
         .filter(
             node -> node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED)
         .map(NodeStatus::getName)
+        .filter(name -> !name.equals(cluster.getWriteGap().getCandidate()))
         .collect(joining(", "));
   }
 
   private static boolean isObstacle(TakeoverObstacle obstacle) {
     return obstacle != TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED
-        && obstacle != TakeoverObstacle.TAKEOVER_OBSTACLE_PROMOTION_FORBIDDEN;
+        && obstacle != TakeoverObstacle.TAKEOVER_OBSTACLE_PROMOTION_FORBIDDEN
+        && obstacle != TakeoverObstacle.TAKEOVER_OBSTACLE_NEVER_SYNC_STANDBY;
   }
 
   private static String reason(ClusterStatus cluster, NodeStatus node) {
@@ -81,15 +113,20 @@ final class TakeoverText {
       case TAKEOVER_OBSTACLE_NOT_STREAMING ->
           node.getState().equals("catching_up")
               ? "it still fetches older WAL; wait until it has caught up"
-              : "it does not receive WAL from %s; see its PostgreSQL log"
-                  .formatted(cluster.getPrimary());
+              : "it does not receive WAL from %s; %s"
+                  .formatted(
+                      cluster.getPrimary(),
+                      WriteGapText.replay(node).isPresent()
+                          ? "it connects only when it has replayed its WAL"
+                          : "see its PostgreSQL log");
       case TAKEOVER_OBSTACLE_NOT_SYNC_STANDBY ->
           "commits do not wait for it yet; Primacy adds it when it has caught up";
       case TAKEOVER_OBSTACLE_SETTINGS_TOO_LOW ->
           "one of its settings is lower than the primary's, so it replays no more WAL; type:"
               + " primacy"
               + " restart %s --node %s".formatted(cluster.getName(), node.getName());
-      case TAKEOVER_OBSTACLE_PROMOTION_FORBIDDEN -> "its settings forbid it";
+      case TAKEOVER_OBSTACLE_PROMOTION_FORBIDDEN, TAKEOVER_OBSTACLE_NEVER_SYNC_STANDBY ->
+          "its settings forbid it";
       case TAKEOVER_OBSTACLE_UNSPECIFIED, UNRECOGNIZED ->
           "a reason unknown to this version of primacy";
     };

@@ -147,7 +147,13 @@ final class StatusTextTest {
   @Test
   void checkNamesEachProblemAndThenWhatIsWell() {
     StatusResponse.Builder status = Answers.status().toBuilder();
-    status.getClustersBuilder(0).setFailoverPossible(true);
+    status
+        .getClustersBuilder(0)
+        .setFailoverPossible(true)
+        .getWriteGapBuilder()
+        .setCandidate("n1")
+        .setMillis(2200)
+        .setRequired(1);
     status
         .getClustersBuilder(0)
         .getNodesBuilder(2)
@@ -161,7 +167,7 @@ final class StatusTextTest {
                 + " primacy agent",
             "problem  orders: n3: pg_basebackup failed: no space left",
             "ok       orders: n2 is primary, and commits work",
-            "ok       orders: a failover would work now, to n1");
+            "ok       orders: a failover would work now, to n1; writes would pause for about 2 s");
     assertThat(check.lines(TerminalCapabilities.PLAIN, true)).hasSize(3);
   }
 

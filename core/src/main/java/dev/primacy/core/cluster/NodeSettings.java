@@ -28,4 +28,17 @@ public record NodeSettings(
     return new NodeSettings(
         address, address, true, true, Optional.empty(), true, PromotionPriority.NEUTRAL, "");
   }
+
+  /** Returns these addresses with the tags of {@code other}. */
+  public NodeSettings withTagsOf(NodeSettings other) {
+    return new NodeSettings(
+        address,
+        replicationAddress,
+        other.acknowledge,
+        other.reads,
+        other.upstream,
+        other.cloneSource,
+        other.promotion,
+        other.zone);
+  }
 }

@@ -14,6 +14,8 @@ public record Ranked(NodeId node, Position position, Standing standing) {
     /** Its settings forbid its promotion. */
     EXCLUDED,
     /** It was the primary and still runs, so it could have been reinstated. */
-    REINSTATABLE
+    REINSTATABLE,
+    /** It holds as much WAL as the chosen node, but has more of it left to replay. */
+    MORE_TO_REPLAY
   }
 }

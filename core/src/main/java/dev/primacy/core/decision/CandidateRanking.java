@@ -66,8 +66,13 @@ record CandidateRanking(Optional<FailoverCandidate> best, List<Ranked> ranking) 
     if (r.common().isBefore(highest.common())) {
       return Standing.BEHIND;
     }
-    return promotion(state, r.node()) == PromotionPriority.MUST_NOT
-        ? Standing.EXCLUDED
+    PromotionPriority priority = promotion(state, r.node());
+    if (priority == PromotionPriority.MUST_NOT) {
+      return Standing.EXCLUDED;
+    }
+    return best.filter(b -> promotion(state, b.node()) == priority && b.backlog() < r.backlog())
+            .isPresent()
+        ? Standing.MORE_TO_REPLAY
         : Standing.EQUAL;
   }
 

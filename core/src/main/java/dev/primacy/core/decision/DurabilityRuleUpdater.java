@@ -103,6 +103,8 @@ final class DurabilityRuleUpdater {
     }
     TreeSet<SyncStandbyGrant> next = new TreeSet<>(current.syncStandbys());
     next.removeIf(this::isDead);
+    // A standby with "acknowledge: false" is added again below, if writes would stop without it.
+    next.removeIf(a -> !PrimaryChoiceResult.mayAcknowledge(view, a.node()));
     for (Node node : view.state().nodes().byId().values()) {
       node.grant().filter(a -> !next.contains(a) && mayEnter(a)).ifPresent(next::add);
     }

@@ -130,4 +130,24 @@ record FailoverCandidate(
   boolean holdsAllOf(FailoverCandidate other) {
     return lineage.holds(end, other.common);
   }
+
+  long backlog() {
+    return Math.max(0, end.lsn().bytesSince(replayed));
+  }
+
+  /**
+   * Returns this candidate as if it had received as much as {@code other}, with the same backlog.
+   */
+  FailoverCandidate levelWith(FailoverCandidate other) {
+    return new FailoverCandidate(
+        node,
+        other.end,
+        other.common,
+        other.lineage,
+        new Lsn(other.end.lsn().value() - backlog()),
+        marker,
+        memory,
+        fsync,
+        runningPrimary);
+  }
 }

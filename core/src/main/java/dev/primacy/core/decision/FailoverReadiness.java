@@ -3,25 +3,42 @@ package dev.primacy.core.decision;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Operation;
+import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.cluster.Verdict;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Walsender;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Whether a standby could replace the confirmed primary, if the primary failed now.
+ * What would happen if the confirmed primary's host were lost now, up to the first acknowledged
+ * commit. It asks the code that decides a real failover for the evidence, the ranking and the new
+ * durability rule.
  *
- * @param possible whether the running standbys would suffice for a failover without data loss, or
- *     within the loss that the policy of an asynchronous cluster accepts
+ * @param blocker why writes would not continue without the old primary or an operator
+ * @param gap how long writes would pause; empty with a blocker, or while the primary is not healthy
  * @param obstacles why a standby could not become primary; those without an entry could
  */
-public record FailoverReadiness(boolean possible, SortedMap<NodeId, Obstacle> obstacles) {
+public record FailoverReadiness(
+    Optional<Blocker> blocker, Optional<WriteGap> gap, SortedMap<NodeId, Obstacle> obstacles) {
+
+  /** Why writes would not continue by themselves. */
+  public enum Blocker {
+    AUTOMATION_OFF,
+    /** The running standbys lack the evidence for a promotion, or none may be promoted. */
+    NO_CANDIDATE,
+    /** Only a standby that must not be promoted holds all WAL. */
+    EXCLUDED_NODE_AHEAD,
+    /** A standby would be promoted, but too few would be left to acknowledge its commits. */
+    TOO_FEW_TO_ACKNOWLEDGE
+  }
 
   /** Why a standby could not become primary now. */
   public enum Obstacle {
@@ -36,11 +53,17 @@ public record FailoverReadiness(boolean possible, SortedMap<NodeId, Obstacle> ob
     /** It replays no more WAL, because one of its settings is lower than the primary's. */
     SETTINGS_TOO_LOW,
     /** It may lack acknowledged commits, because no commit waits for it. */
-    NOT_SYNC_STANDBY
+    NOT_SYNC_STANDBY,
+    /** The same, but on purpose: it has the tag {@code acknowledge: false}. */
+    NEVER_SYNC_STANDBY
   }
 
   public FailoverReadiness {
     obstacles = Collections.unmodifiableSortedMap(new TreeMap<>(obstacles));
+  }
+
+  public boolean possible() {
+    return blocker.isEmpty();
   }
 
   /** Returns empty while there is no confirmed primary, or while it is being replaced. */
@@ -62,7 +85,67 @@ public record FailoverReadiness(boolean possible, SortedMap<NodeId, Obstacle> ob
             .filter(c -> !c.node().equals(reign.primary()))
             .filter(c -> isStandby(view.report(c.node())))
             .toList();
-    return new FailoverReadiness(suffice(view, standbys), obstacles);
+    if (view.state().policy().automation() != Policy.Automation.AUTOMATIC) {
+      return blocked(Blocker.AUTOMATION_OFF, obstacles);
+    }
+    return suffice(view, standbys)
+        ? choose(view, levelled(view, standbys), obstacles)
+        : blocked(Blocker.NO_CANDIDATE, obstacles);
+  }
+
+  private static FailoverReadiness choose(
+      ClusterView view, List<FailoverCandidate> standbys, SortedMap<NodeId, Obstacle> obstacles) {
+    Optional<FailoverCandidate> best =
+        CandidateRanking.of(view.state(), standbys, Optional.empty(), true).best();
+    if (best.isEmpty()) {
+      return blocked(Blocker.EXCLUDED_NODE_AHEAD, obstacles);
+    }
+    Optional<WriteGap> gap =
+        WriteGap.ofFailover(
+            view, best.get().node(), PrimaryChoiceResult.followers(view, best.get(), standbys));
+    return gap.isEmpty()
+        ? blocked(Blocker.TOO_FEW_TO_ACKNOWLEDGE, obstacles)
+        : new FailoverReadiness(
+            Optional.empty(), gap.filter(_ -> view.is(Verdict.HEALTHY)), obstacles);
+  }
+
+  private static FailoverReadiness blocked(Blocker blocker, SortedMap<NodeId, Obstacle> obstacles) {
+    return new FailoverReadiness(Optional.of(blocker), Optional.empty(), obstacles);
+  }
+
+  /**
+   * Gives all standbys that keep up the same end of WAL. Their agents report at different moments,
+   * so under load the newest report would always win.
+   */
+  private static List<FailoverCandidate> levelled(
+      ClusterView view, List<FailoverCandidate> standbys) {
+    FailoverCandidate furthest =
+        Collections.max(
+            standbys,
+            Comparator.comparing(FailoverCandidate::common)
+                .thenComparing(c -> keepsUp(view, c.node())));
+    return standbys.stream().map(c -> keepsUp(view, c.node()) ? c.levelWith(furthest) : c).toList();
+  }
+
+  /** Whether the standby streams, and has received about as much WAL as any other. */
+  static boolean keepsUp(ClusterView view, NodeId id) {
+    if (view.runningPrimary().isEmpty()) {
+      return WriteGap.standby(view, id).filter(ObservedServer.Standby::receiving).isPresent();
+    }
+    return stream(view, id)
+        .filter(own ->
+            view.state().nodes().ids().stream()
+                .flatMap(other -> stream(view, other).stream())
+                .allMatch(w -> w.flushed().bytesSince(own.flushed()) <= WriteGap.USUAL_LAG_BYTES))
+        .isPresent();
+  }
+
+  private static Optional<Walsender> stream(ClusterView view, NodeId id) {
+    return view.state()
+        .nodes()
+        .grantOf(id)
+        .flatMap(grant -> view.runningPrimary().flatMap(p -> p.walsender(grant.applicationName())))
+        .filter(Walsender::streaming);
   }
 
   private static boolean suffice(ClusterView view, List<FailoverCandidate> standbys) {
@@ -95,13 +178,7 @@ public record FailoverReadiness(boolean possible, SortedMap<NodeId, Obstacle> ob
     if (node.settings().promotion() == PromotionPriority.MUST_NOT) {
       return Optional.of(Obstacle.PROMOTION_FORBIDDEN);
     }
-    boolean streams =
-        node.grant()
-            .flatMap(
-                grant -> view.runningPrimary().flatMap(p -> p.walsender(grant.applicationName())))
-            .filter(Walsender::streaming)
-            .isPresent();
-    if (!streams && view.runningPrimary().isPresent()) {
+    if (stream(view, id).isEmpty() && view.runningPrimary().isPresent()) {
       return Optional.of(Obstacle.NOT_STREAMING);
     }
     if (!LimitComparison.of(view, id).isEmpty()) {
@@ -109,7 +186,10 @@ public record FailoverReadiness(boolean possible, SortedMap<NodeId, Obstacle> ob
     }
     return reign.newestRule().rule().isAsync() || reign.newestRule().rule().names(id)
         ? Optional.empty()
-        : Optional.of(Obstacle.NOT_SYNC_STANDBY);
+        : Optional.of(
+            node.settings().acknowledge()
+                ? Obstacle.NOT_SYNC_STANDBY
+                : Obstacle.NEVER_SYNC_STANDBY);
   }
 
   private static boolean isStandby(Optional<AgentReport> report) {

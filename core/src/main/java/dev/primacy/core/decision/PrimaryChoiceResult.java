@@ -164,12 +164,7 @@ record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason reason
       List<FencingEvidence> fences,
       List<Completeness> completeness,
       List<Ranked> ranking) {
-    List<NodeId> followers =
-        candidates.stream()
-            .filter(r -> !r.node().equals(candidate.node()))
-            .filter(r -> r.fsync() && mayAcknowledge(view, r.node()) && r.isPrefixOf(candidate))
-            .map(FailoverCandidate::node)
-            .toList();
+    List<NodeId> followers = followers(view, candidate, candidates);
     return new PrimaryChoice(
         candidate.node(),
         origin,
@@ -179,7 +174,17 @@ record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason reason
         completeness,
         ranking,
         followers,
-        required(view.state(), begun, followers.size()));
+        required(view.state(), begun.isPlanned(), followers.size()));
+  }
+
+  /** Returns the candidates that can acknowledge the first commit of the chosen one. */
+  static List<NodeId> followers(
+      ClusterView view, FailoverCandidate chosen, List<FailoverCandidate> candidates) {
+    return candidates.stream()
+        .filter(r -> !r.node().equals(chosen.node()))
+        .filter(r -> r.fsync() && mayAcknowledge(view, r.node()) && r.isPrefixOf(chosen))
+        .map(FailoverCandidate::node)
+        .toList();
   }
 
   /**
@@ -187,15 +192,14 @@ record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason reason
    * policy allows asynchronous commits. A switchover always keeps W: no node was lost, and the old
    * primary is back in a moment.
    */
-  private static int required(ClusterState state, ChoosingPrimary begun, int followers) {
+  static int required(ClusterState state, boolean planned, int followers) {
     Policy policy = state.policy();
     int standbys = state.nodes().size() - 1;
-    boolean mayDegrade =
-        !begun.isPlanned() && policy.asyncFallback().waitWith(standbys).isPresent();
+    boolean mayDegrade = !planned && policy.asyncFallback().waitWith(standbys).isPresent();
     return mayDegrade ? Math.min(policy.required(), followers) : policy.required();
   }
 
-  private static boolean mayAcknowledge(ClusterView view, NodeId node) {
+  static boolean mayAcknowledge(ClusterView view, NodeId node) {
     return view.state().nodes().find(node).filter(n -> n.settings().acknowledge()).isPresent();
   }
 }

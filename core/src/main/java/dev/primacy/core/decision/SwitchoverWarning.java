@@ -23,6 +23,13 @@ public record SwitchoverWarning(Kind kind, String found) {
     BACKUP_RUNNING,
     COLLATIONS_DIFFER,
     SLOTS_LOST,
+    /** A host lacks a locale or a library that another host has. */
+    MISSING_ON_HOST,
+    MISSING_EVERYWHERE,
+    UNLOGGED_DATA,
+    SETTINGS_DIFFER,
+    /** The tags or the policy may keep writes from continuing. */
+    WRITES_AT_RISK,
     POOLER
   }
 
@@ -41,10 +48,11 @@ public record SwitchoverWarning(Kind kind, String found) {
     if (primary.found().isPresent() && target.found().isPresent()) {
       moving(primary.found().get(), target.node(), target.found().get(), warnings);
     }
+    warnings.addAll(FailoverWarnings.ofInventories(primary, List.of(target)));
     return List.copyOf(warnings);
   }
 
-  private static Optional<SwitchoverWarning> notInspected(Inspected node) {
+  static Optional<SwitchoverWarning> notInspected(Inspected node) {
     return node.found().isPresent()
         ? Optional.empty()
         : Optional.of(
@@ -88,7 +96,7 @@ public record SwitchoverWarning(Kind kind, String found) {
     }
   }
 
-  private static void moving(
+  static void moving(
       ServerActivity from, NodeId target, ServerActivity to, List<SwitchoverWarning> warnings) {
     List<String> differ =
         from.collations().entrySet().stream()

@@ -27,6 +27,10 @@ public record AgentReport(
     return facts.server();
   }
 
+  public AgentReport with(NodeSettings changed) {
+    return new AgentReport(node, changed, incarnation, memory, facts, asked);
+  }
+
   public Epoch promised() {
     return memory.accepted().epoch();
   }

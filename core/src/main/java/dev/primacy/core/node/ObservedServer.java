@@ -96,8 +96,38 @@ public sealed interface ObservedServer {
       Optional<Long> heardMillisAgo,
       Lsn replayed,
       Epoch marker,
-      boolean lacksWal)
+      boolean lacksWal,
+      ReplayPace pace)
       implements ObservedServer {
+
+    /** A standby whose replay is not measured. */
+    public Standby(
+        Position end,
+        Lineage lineage,
+        boolean settled,
+        Optional<Upstream> upstream,
+        boolean receiving,
+        Optional<Long> heardMillisAgo,
+        Lsn replayed,
+        Epoch marker,
+        boolean lacksWal) {
+      this(
+          end,
+          lineage,
+          settled,
+          upstream,
+          receiving,
+          heardMillisAgo,
+          replayed,
+          marker,
+          lacksWal,
+          ReplayPace.UNMEASURED);
+    }
+
+    /** How many bytes of WAL the server has received and not replayed yet. */
+    public long backlog() {
+      return Math.max(0, end.lsn().bytesSince(replayed));
+    }
 
     /** Whether no WAL can reach the server. This must hold for a failover candidate. */
     public boolean isDetached() {
@@ -106,7 +136,16 @@ public sealed interface ObservedServer {
 
     Standby timeless() {
       return new Standby(
-          end, lineage, settled, upstream, receiving, Optional.empty(), replayed, marker, lacksWal);
+          end,
+          lineage,
+          settled,
+          upstream,
+          receiving,
+          Optional.empty(),
+          replayed,
+          marker,
+          lacksWal,
+          pace);
     }
   }
 

@@ -29,7 +29,8 @@ public record ServerActivity(
     long prepared,
     long backups,
     SortedMap<String, String> collations,
-    SortedSet<String> replicationSlots) {
+    SortedSet<String> replicationSlots,
+    ServerInventory inventory) {
 
   public static final Duration LONG_TRANSACTION = Duration.ofMinutes(1);
 
@@ -39,5 +40,40 @@ public record ServerActivity(
   public ServerActivity {
     collations = Collections.unmodifiableSortedMap(new TreeMap<>(collations));
     replicationSlots = Collections.unmodifiableSortedSet(new TreeSet<>(replicationSlots));
+  }
+
+  /** Activity with an empty inventory. */
+  public ServerActivity(
+      long unarchived,
+      boolean archiverFails,
+      long longTransactions,
+      Duration oldestTransaction,
+      long prepared,
+      long backups,
+      SortedMap<String, String> collations,
+      SortedSet<String> replicationSlots) {
+    this(
+        unarchived,
+        archiverFails,
+        longTransactions,
+        oldestTransaction,
+        prepared,
+        backups,
+        collations,
+        replicationSlots,
+        ServerInventory.EMPTY);
+  }
+
+  public ServerActivity with(ServerInventory found) {
+    return new ServerActivity(
+        unarchived,
+        archiverFails,
+        longTransactions,
+        oldestTransaction,
+        prepared,
+        backups,
+        collations,
+        replicationSlots,
+        found);
   }
 }

@@ -35,6 +35,12 @@ final class DurabilityRuleUpdaterTest {
     return Stream.of(
         arguments("all stream", trio(), "NOTHING_TO_DO"),
         arguments(
+            "it got the tag acknowledge: false", trio().neverAcknowledges("c"), "rule 1 of (b_2)"),
+        arguments(
+            "all got that tag: writes must not stop",
+            trio().neverAcknowledges("b").neverAcknowledges("c"),
+            "NOTHING_TO_DO"),
+        arguments(
             "its walsender is gone, for less than a second",
             trio().primary(p -> p.noWalsender("c_3")).missing("c", 999),
             "NOTHING_TO_DO"),

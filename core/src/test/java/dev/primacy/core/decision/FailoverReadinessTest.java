@@ -4,6 +4,8 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.cluster.Verdict;
+import dev.primacy.core.decision.FailoverReadiness.Blocker;
 import dev.primacy.core.decision.FailoverReadiness.Obstacle;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;
@@ -88,5 +90,35 @@ final class FailoverReadinessTest {
   void nothingIsSaidWhileThePrimaryIsBeingReplaced() {
     cluster.begin();
     assertThat(FailoverReadiness.of(cluster.view())).isEmpty();
+  }
+
+  @Test
+  void aNewPrimaryNeedsAStandbyThatAcknowledges() {
+    cluster.neverAcknowledges("c").pendingRule(1, "b").activate().admit("c");
+    cluster.primary(p -> p.walsender(cluster.grant("c").applicationName(), 100));
+    assertThat(readiness().blocker()).contains(Blocker.TOO_FEW_TO_ACKNOWLEDGE);
+    assertObstacle("c", Obstacle.NEVER_SYNC_STANDBY);
+  }
+
+  @Test
+  void theLastRunningStandbyOfThreeNodesCouldNotCommit() {
+    cluster.pendingRule(1, "b").activate().silent("c", 60_000);
+    assertThat(readiness().blocker()).contains(Blocker.TOO_FEW_TO_ACKNOWLEDGE);
+  }
+
+  @Test
+  void aStandbyThatMustNotBePromotedBlocksOnlyIfItIsReallyAhead() {
+    cluster
+        .promotion("c", PromotionPriority.MUST_NOT)
+        .sees("c", StandbyBuilder.aStandby().at("1:200").build());
+    assertThat(readiness().blocker()).as("its report is only newer").isEmpty();
+    cluster.primary(p -> p.noWalsender(cluster.grant("b").applicationName()));
+    assertThat(readiness().blocker()).contains(Blocker.EXCLUDED_NODE_AHEAD);
+  }
+
+  @Test
+  void nothingIsPromisedWhileThePrimarysAgentIsSilent() {
+    cluster.silent("a", 60_000).given(v -> v.judged(Verdict.AGENT_SILENT));
+    assertThat(readiness().gap()).isEmpty();
   }
 }

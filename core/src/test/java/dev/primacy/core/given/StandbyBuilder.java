@@ -5,6 +5,7 @@ import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.ReplayPace;
 import java.util.List;
 import java.util.Optional;
 
@@ -20,6 +21,7 @@ public final class StandbyBuilder {
   private Optional<Lsn> replayed = Optional.empty();
   private Epoch marker = Epoch.NONE;
   private boolean lacksWal;
+  private ReplayPace pace = ReplayPace.UNMEASURED;
 
   private StandbyBuilder() {}
 
@@ -69,6 +71,11 @@ public final class StandbyBuilder {
     return this;
   }
 
+  public StandbyBuilder pace(ReplayPace measured) {
+    pace = measured;
+    return this;
+  }
+
   public StandbyBuilder marker(long epoch) {
     marker = new Epoch(epoch);
     return this;
@@ -90,6 +97,7 @@ public final class StandbyBuilder {
         heardMillisAgo,
         replayed.orElse(end.lsn()),
         marker,
-        lacksWal);
+        lacksWal,
+        pace);
   }
 }

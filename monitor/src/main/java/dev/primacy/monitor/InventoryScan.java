@@ -1,0 +1,237 @@
+package dev.primacy.monitor;
+
+import dev.primacy.core.node.ServerInventory;
+import dev.primacy.postgres.Deadline;
+import dev.primacy.postgres.LocalServerSettings;
+import dev.primacy.postgres.SuperuserSession;
+import java.io.File;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Visits each database once, and finds what its applications need from this host.
+ *
+ * <p>Other roles own these databases. So it reads only system catalogs, calls none of their
+ * functions, loads none of their libraries, and locks none of their tables. Each session ends
+ * within the 5 s for which DROP DATABASE and CREATE DATABASE wait for other sessions.
+ */
+public final class InventoryScan {
+
+  private static final Duration ANSWER = Duration.ofSeconds(2);
+  private static final Duration VISIT = Duration.ofSeconds(1);
+  private static final int MOST_UNLOGGED = 10;
+
+  /** How PostgreSQL refuses a locale or a library that it cannot load. */
+  private static final Set<String> NOT_LOADED = Set.of("XX000", "22023", "58P01");
+
+  // A limit of -2 marks a database that is half dropped.
+  private static final String DATABASES =
+      "select datname, datcollate from pg_database where datallowconn and datconnlimit <> -2";
+
+  private static final String SETTINGS =
+      """
+      select name, setting from pg_settings
+      where name in ('shared_preload_libraries', 'ssl', 'wal_level', 'archive_mode',
+                     'max_replication_slots', 'max_logical_replication_workers',
+                     'track_commit_timestamp')
+      """;
+
+  private static final String CLIENT_RULES =
+      """
+      select concat_ws(' ', type, array_to_string(database, ','), array_to_string(user_name, ','),
+                       address, netmask, auth_method)
+      from pg_hba_file_rules where type <> 'local' and error is null
+      """;
+
+  private static final String LIBRARY_PATH =
+      "select setting, current_setting('dynamic_library_path') from pg_config"
+          + " where name = 'PKGLIBDIR'";
+
+  private static final String LIBRARIES =
+      """
+      select distinct probin from pg_proc
+      where oid >= 16384 and prolang = (select oid from pg_language where lanname = 'c')
+      """;
+
+  private static final String COLLATIONS =
+      """
+      select format('%s.%I', collnamespace::regnamespace, collname), oid from pg_collation
+      where oid in (select refobjid from pg_depend where refclassid = 'pg_collation'::regclass)
+        and collprovider <> 'd' and not pg_is_other_temp_schema(collnamespace)
+      """;
+
+  // pg_table_size() would wait for a TRUNCATE, so the files are measured.
+  private static final String UNLOGGED =
+      """
+      select oid::regclass::text, relkind = 'S', coalesce(pg_relation_filepath(oid), ''),
+             coalesce(pg_relation_filepath(reltoastrelid), '')
+      from pg_class where relpersistence = 'u' and relkind in ('r', 'S') and not pg_is_in_recovery()
+      """;
+
+  private record Pair(String name, String value) {
+    static Pair read(ResultSet row) throws SQLException {
+      return new Pair(row.getString(1), row.getString(2));
+    }
+  }
+
+  private record Unlogged(String name, boolean sequence, long bytes) {
+    String words() {
+      return sequence
+          ? "the sequence " + name
+          : "%s (%s)"
+              .formatted(name, bytes < 10 << 20 ? (bytes >> 10) + " kB" : (bytes >> 20) + " MB");
+    }
+  }
+
+  private final LocalServerSettings config;
+  private final SortedSet<String> missing = new TreeSet<>();
+  private final List<Unlogged> unlogged = new ArrayList<>();
+  private final SortedMap<String, String> settings = new TreeMap<>();
+  private final SortedSet<String> libraries = new TreeSet<>();
+  private final SortedSet<String> extensions = new TreeSet<>();
+  private boolean complete = true;
+
+  private InventoryScan(LocalServerSettings config) {
+    this.config = config;
+  }
+
+  /** Takes some milliseconds for each database. If the server fails, the result is incomplete. */
+  public static ServerInventory of(LocalServerSettings config) {
+    try {
+      return new InventoryScan(config).run();
+    } catch (SQLException e) {
+      return ServerInventory.EMPTY.incomplete();
+    }
+  }
+
+  private ServerInventory run() throws SQLException {
+    List<Pair> databases;
+    List<String> rules;
+    List<String> available;
+    Pair path;
+    try (SuperuserSession session = SuperuserSession.open(config, ANSWER)) {
+      databases = session.query(DATABASES, Pair::read);
+      rules = session.query(CLIENT_RULES, row -> row.getString(1));
+      available =
+          session.query("select name from pg_available_extensions", row -> row.getString(1));
+      path = session.one(LIBRARY_PATH, Pair::read);
+      session
+          .query(SETTINGS, Pair::read)
+          .forEach(s -> settings.put(s.name(), s.value().replace(" ", "")));
+    }
+    databases.forEach(database -> visit(database.name(), database.value()));
+    extensions.stream()
+        .filter(name -> !available.contains(name))
+        .forEach(name -> missing.add("the extension " + name));
+    libraries.stream()
+        .filter(name -> !isInstalled(name, path.name(), path.value()))
+        .forEach(name -> missing.add("the library " + name));
+    return new ServerInventory(List.copyOf(missing), largestUnlogged(), settings, rules, complete);
+  }
+
+  private void visit(String database, String locale) {
+    try (SuperuserSession session = SuperuserSession.open(config, database, ANSWER)) {
+      read(session, database);
+    } catch (SQLException e) {
+      if (isNotLoaded(e)) {
+        missing.add(
+            "what it needs to open the database %s with the locale %s (%s)"
+                .formatted(
+                    database,
+                    locale,
+                    String.valueOf(e.getMessage()).lines().findFirst().orElse("")));
+      } else if (!SuperuserSession.lacksDatabase(e)) {
+        complete = false;
+      }
+    }
+  }
+
+  private void read(SuperuserSession session, String database) {
+    Deadline end = Deadline.in(VISIT.multipliedBy(2));
+    try {
+      session.execute("set statement_timeout = " + VISIT.toMillis());
+      libraries.addAll(session.query(LIBRARIES, row -> row.getString(1)));
+      extensions.addAll(session.query("select extname from pg_extension", row -> row.getString(1)));
+      unlogged.addAll(
+          session.query(
+              UNLOGGED,
+              row ->
+                  new Unlogged(
+                      database + "." + row.getString(1),
+                      row.getBoolean(2),
+                      size(row.getString(3)) + size(row.getString(4)))));
+      for (Pair collation : session.query(COLLATIONS, Pair::read)) {
+        if (end.hasPassed()) {
+          complete = false;
+          return;
+        }
+        tryCollation(session, database, collation);
+      }
+    } catch (SQLException e) {
+      complete = false;
+    }
+  }
+
+  /** Only a comparison loads the locale. PostgreSQL tells its version even if it is missing. */
+  private void tryCollation(SuperuserSession session, String database, Pair collation)
+      throws SQLException {
+    String name = "the collation %s.%s".formatted(database, collation.name());
+    String sql =
+        "select coalesce(pg_collation_actual_version(%s), ''), 'a'::text < 'b' collate %s"
+            .formatted(collation.value(), collation.name());
+    try {
+      settings.put("the version of " + name, session.one(sql, row -> row.getString(1)));
+    } catch (SQLException e) {
+      if (!isNotLoaded(e)) {
+        throw e;
+      }
+      missing.add("the locale of " + name);
+    }
+  }
+
+  private static boolean isNotLoaded(SQLException e) {
+    return NOT_LOADED.contains(String.valueOf(e.getSQLState()));
+  }
+
+  private boolean isInstalled(String library, String libdir, String searchPath) {
+    String name = library.replace("$libdir/", "");
+    return Stream.concat(
+            Stream.of(libdir, config.dataDir().toString()),
+            Stream.of(searchPath.replace("$libdir", libdir).split(":", -1)))
+        .map(directory -> name.startsWith("/") ? name : directory + "/" + name)
+        .anyMatch(file -> new File(file).isFile() || new File(file + ".so").isFile());
+  }
+
+  /** Adds up the files of one table. Each holds at most 1 GB. */
+  private long size(String file) {
+    return file.isEmpty()
+        ? 0
+        : IntStream.iterate(0, i -> i + 1)
+            .mapToLong(
+                i -> config.dataDir().resolve(i == 0 ? file : file + "." + i).toFile().length())
+            .takeWhile(bytes -> bytes > 0)
+            .sum();
+  }
+
+  private List<String> largestUnlogged() {
+    Stream<String> largest =
+        unlogged.stream()
+            .sorted(
+                Comparator.comparingLong(Unlogged::bytes).reversed().thenComparing(Unlogged::name))
+            .limit(MOST_UNLOGGED)
+            .map(Unlogged::words);
+    int more = unlogged.size() - MOST_UNLOGGED;
+    return Stream.concat(largest, more > 0 ? Stream.of(more + " more") : Stream.empty()).toList();
+  }
+}

@@ -1,0 +1,47 @@
+package dev.primacy.monitor;
+
+import dev.primacy.core.node.ServerInventory;
+import dev.primacy.postgres.Deadline;
+import java.time.Duration;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Scans the databases when an operator asks, one scan at a time. A scan of many databases takes
+ * longer than the managers wait. It then goes on, and its result answers the next question.
+ */
+final class RecentInventory {
+
+  private static final Duration RECENT = Duration.ofMinutes(1);
+
+  private record Scanned(ServerInventory found, Deadline outdated) {}
+
+  private final Supplier<ServerInventory> scanner;
+  private volatile Scanned last = new Scanned(ServerInventory.EMPTY, Deadline.in(Duration.ZERO));
+  private @Nullable Thread scan;
+
+  RecentInventory(Supplier<ServerInventory> scanner) {
+    this.scanner = scanner;
+  }
+
+  /** Returns a new inventory if it is ready in time, and otherwise the last one. */
+  ServerInventory by(Deadline deadline) {
+    try {
+      boolean _ = runningScan().join(deadline.remaining());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    Scanned known = last;
+    return known.outdated().hasPassed() ? known.found().incomplete() : known.found();
+  }
+
+  private synchronized Thread runningScan() {
+    if (scan == null || !scan.isAlive()) {
+      scan =
+          Thread.ofVirtual()
+              .name("inventory")
+              .start(() -> last = new Scanned(scanner.get(), Deadline.in(RECENT)));
+    }
+    return scan;
+  }
+}

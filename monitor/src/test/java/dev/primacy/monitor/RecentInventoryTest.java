@@ -1,0 +1,20 @@
+package dev.primacy.monitor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.node.ServerInventory;
+import dev.primacy.postgres.Deadline;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+final class RecentInventoryTest {
+  @Test
+  void aSlowScanIsIncompleteAndAnswersALaterQuestion() {
+    CompletableFuture<ServerInventory> scan = new CompletableFuture<>();
+    RecentInventory inventory = new RecentInventory(scan::join);
+    assertThat(inventory.by(Deadline.in(Duration.ZERO)).complete()).isFalse();
+    scan.complete(ServerInventory.EMPTY);
+    assertThat(inventory.by(Deadline.in(Duration.ofMinutes(1))).complete()).isTrue();
+  }
+}
