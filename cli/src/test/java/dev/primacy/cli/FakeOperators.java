@@ -172,7 +172,7 @@ final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImplBase
     if (refusal.isPresent()) {
       observer.onError(refusal.get().toException());
     } else {
-      CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS)
+      CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS, Runnable::run)
           .execute(() -> {
             observer.onNext(answer);
             observer.onCompleted();
