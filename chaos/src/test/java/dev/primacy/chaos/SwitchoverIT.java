@@ -93,15 +93,17 @@ class SwitchoverIT {
   }
 
   @Test
-  void anOldPrimaryThatDoesNotStopInTimeIsNotLeftWithoutSuccessor() throws SQLException {
+  void aFrozenSessionOnlyDelaysTheSwitchoverAndIsNamed() throws SQLException {
     Run run;
     try (FrozenSession _ = new FrozenSession(writer);
         Run.Started command = order()) {
       run = command.end(SOON);
     }
-    assertAborted(run);
-    assertThat(run.out()).anyMatch(line -> line.contains(old + " did not stop in time"));
-    assertThat(CLUSTER.awaitSteady().getPrimary()).isNotEqualTo(next.name());
+    assertThat(run.exit()).isZero();
+    assertThat(CLUSTER.awaitSteady().getPrimary()).isEqualTo(next.name());
+    try (Run.Started explain = Run.start(cluster, "explain")) {
+      assertThat(explain.end(SOON).out()).anyMatch(line -> line.contains("held up by"));
+    }
     assertThat(writer.awaitGap(0, SOON)).isPresent();
   }
 

@@ -23,7 +23,8 @@ import java.util.concurrent.TimeoutException;
 
 /**
  * Checks whether a PostgreSQL server answers a new connection, within short time limits. The probe
- * never logs in: a server that asks for a password, or refuses the session, is alive.
+ * never logs in: a server that asks for a password, or refuses the session, is alive. But one that
+ * shuts down or starts counts like a closed port.
  *
  * <p>It does not use the JDBC driver. The driver connects a second time after SQLSTATE 28000 (no
  * line in {@code pg_hba.conf}), and reports an error of its own if the server asks for Kerberos.
@@ -96,10 +97,11 @@ public record ConnectionProbe(Duration connect, Duration total) {
     try {
       int type = in.read();
       // If bytes were left unread, the server would log a connection reset.
-      var _ = in.readNBytes(in.available());
+      String rest = new String(in.readNBytes(in.available()), US_ASCII);
       return switch (type) {
         case 'R' -> Optional.of(Answer.ANSWERED); // a request to authenticate
-        case 'E' -> Optional.of(Answer.REJECTED); // an error, for example 53300, 57P03 or 28000
+        // An error, for example 53300 or 28000. With 57P03, the server lets nobody in.
+        case 'E' -> Optional.of(rest.contains("\0C57P03\0") ? Answer.REFUSED : Answer.REJECTED);
         case -1 -> Optional.of(Answer.RESET);
         default -> Optional.empty(); // not PostgreSQL
       };

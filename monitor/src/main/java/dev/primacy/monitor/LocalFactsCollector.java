@@ -231,6 +231,11 @@ public final class LocalFactsCollector implements AutoCloseable {
     return silent.mayCountTwice(notes.proven().map(p -> p.rule().required()).orElse(0));
   }
 
+  /** Returns the walsenders whose standbys were silent at the last look at a primary. */
+  public List<Integer> goneStandbys() {
+    return silent.gone();
+  }
+
   private void watch(Postmaster running) {
     if (watch == null || !watch.isFor(running)) {
       closeWatch();

@@ -63,6 +63,16 @@ final class SilentStandbys {
         .toList();
   }
 
+  /** The process IDs of the walsenders whose standbys are silent and have left the rule. */
+  List<Integer> gone() {
+    List<Walsender> connected = connected();
+    return all.stream()
+        .map(Silence::sender)
+        .filter(s -> !s.synchronous() && !connected.contains(s.row()))
+        .map(Sender::pid)
+        .toList();
+  }
+
   private long holders(Lsn end) {
     return all.stream()
         .map(Silence::sender)

@@ -34,6 +34,12 @@ class ConnectionProbeTest {
   }
 
   @Test
+  void aServerThatShutsDownServesNobody() throws Exception {
+    String error = "SFATAL\0C57P03\0Mthe database system is shutting down\0\0";
+    assertThat(probe("E\0\0\0" + (char) (error.length() + 4) + error)).contains(Answer.REFUSED);
+  }
+
+  @Test
   void aServerThatCannotForkIsAlive() throws Exception {
     assertThat(probe("Ecould not fork new process for connection\n\0")).contains(Answer.REJECTED);
   }

@@ -1,6 +1,8 @@
 package dev.primacy.postgres;
 
+import java.io.IOException;
 import java.sql.SQLException;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,6 +10,13 @@ import org.jspecify.annotations.Nullable;
  * take minutes, and the agent must still look at the server meanwhile.
  */
 public final class Checkpoints implements AutoCloseable {
+
+  private static final Duration INTERVAL = Duration.ofMillis(200);
+  private static final String NEXT_OF_BACKLOG =
+      """
+      select case when count(*) > 1 then min(name) else '' end from pg_ls_archive_statusdir()
+      where name like '%.ready' and current_setting('archive_mode') <> 'off'
+      """;
 
   private final LocalServerSettings config;
   private volatile @Nullable SuperuserSession session;
@@ -46,11 +55,37 @@ public final class Checkpoints implements AutoCloseable {
   private void run(SuperuserSession opened, Done wanted) {
     try (opened) {
       opened.execute("checkpoint");
+      if (awaitArchiver(opened)) {
+        opened.execute("checkpoint");
+      }
       done = wanted;
-    } catch (SQLException e) {
+    } catch (SQLException | IOException e) {
       // The outcome is unknown, so the checkpoint does not count as completed. If it is still
       // needed, it is ordered again.
     }
+  }
+
+  /**
+   * Lets a working archiver catch up while clients can still write, because the shutdown would wait
+   * for it. Returns whether it was behind.
+   */
+  private static boolean awaitArchiver(SuperuserSession opened) throws SQLException, IOException {
+    String next = nextOfBacklog(opened);
+    boolean behind = !next.isEmpty();
+    while (!next.isEmpty() && movesOn(opened, next)) {
+      next = nextOfBacklog(opened);
+    }
+    return behind;
+  }
+
+  private static boolean movesOn(SuperuserSession opened, String file)
+      throws SQLException, IOException {
+    return Deadline.in(ShutdownLimits.FOR_SERVER)
+        .await(INTERVAL, () -> !nextOfBacklog(opened).equals(file));
+  }
+
+  private static String nextOfBacklog(SuperuserSession opened) throws SQLException {
+    return opened.one(NEXT_OF_BACKLOG, row -> row.getString(1));
   }
 
   @Override

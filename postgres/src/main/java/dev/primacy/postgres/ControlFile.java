@@ -22,6 +22,7 @@ import java.util.zip.CRC32C;
 record ControlFile(long systemId, int state, Lsn checkpoint, int timeline) {
 
   private static final int SHUT_DOWN_AS_PRIMARY = 1;
+  private static final int SHUT_DOWN_AS_STANDBY = 2;
   private static final int SHUTTING_DOWN_AS_PRIMARY = 3;
   private static final int IN_ARCHIVE_RECOVERY = 5;
   private static final int IN_PRODUCTION = 6;
@@ -72,6 +73,10 @@ record ControlFile(long systemId, int state, Lsn checkpoint, int timeline) {
     return state == IN_PRODUCTION
         || state == SHUTTING_DOWN_AS_PRIMARY
         || state == SHUT_DOWN_AS_PRIMARY;
+  }
+
+  boolean isShutDown() {
+    return state == SHUT_DOWN_AS_PRIMARY || state == SHUT_DOWN_AS_STANDBY;
   }
 
   boolean isInArchiveRecovery() {

@@ -60,6 +60,11 @@ public record DataDirectory(Path path) {
     return control().end(this);
   }
 
+  /** Returns whether a shutdown has written all data. Processes may still run. */
+  public boolean isShutDown() throws IOException {
+    return control().isShutDown();
+  }
+
   /** Returns whether the running server is a standby. Needs no session. */
   public boolean runsAsStandby() throws IOException {
     return control().isInArchiveRecovery();

@@ -2,12 +2,14 @@ package dev.primacy.postgres;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Reads the running processes from {@code /proc}. */
 public final class RunningProcesses {
@@ -47,6 +49,11 @@ public final class RunningProcesses {
   private static final int USER_TIME = 12;
   private static final int SYSTEM_TIME = 13;
 
+  // Places in /proc/net/tcp.
+  private static final int QUEUES = 4;
+  private static final int INODE = 9;
+  private static final int PAGE = 8192;
+
   private RunningProcesses() {}
 
   /** Returns the processor time that a process has used, in hundredths of a second. */
@@ -76,6 +83,51 @@ public final class RunningProcesses {
       }
     }
     return seen;
+  }
+
+  /**
+   * Returns a text that changes while a process reads or writes files, or while the peer of its
+   * socket takes data. Processor time would not do: a logical walsender uses all that it gets while
+   * it waits for a silent client.
+   */
+  public static String progress(Seen process) {
+    int pid = process.pid();
+    long pages = (counter(pid, "io", "rchar:") + counter(pid, "io", "wchar:")) / PAGE;
+    // A long sync moves no bytes, but wakes the process whenever the disk has done a part.
+    long wakeUps = process.state() == 'D' ? counter(pid, "status", "voluntary_ctxt_switches:") : 0;
+    long unsent = title(pid).contains(" walsender ") ? unsentBytes(pid) / PAGE : 0;
+    return pid + " " + pages + " " + wakeUps + " " + unsent;
+  }
+
+  private static long counter(int pid, String file, String name) {
+    return text(pid, file)
+        .orElse("")
+        .lines()
+        .filter(line -> line.startsWith(name))
+        .mapToLong(line -> Long.parseLong(line.substring(name.length()).strip()))
+        .sum();
+  }
+
+  /** Returns whether the peer of a TCP socket of this process is behind with reading. */
+  public static boolean waitsForPeer(int pid) {
+    return unsentBytes(pid) >= PAGE;
+  }
+
+  private static long unsentBytes(int pid) {
+    List<String> open = new ArrayList<>();
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(PROC.resolve(pid + "/fd"))) {
+      for (Path file : files) {
+        open.add(Files.readSymbolicLink(file).toString());
+      }
+    } catch (IOException | DirectoryIteratorException e) {
+      return 0; // it has closed a file, or has ended
+    }
+    return Stream.of("net/tcp", "net/tcp6")
+        .flatMap(table -> text(pid, table).orElse("").lines())
+        .map(line -> line.strip().split(" +", -1))
+        .filter(row -> row.length > INODE && open.contains("socket:[" + row[INODE] + "]"))
+        .mapToLong(row -> Long.parseLong(row[QUEUES].split(":", -1)[0], 16))
+        .sum();
   }
 
   /** Returns the process title. PostgreSQL's child processes write their role there. */

@@ -61,7 +61,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private final LocalFactsCollector look;
   private final ChangedBack changedBack = new ChangedBack();
   private final OwnedSettingsWatch settings;
-  private final HangingShutdown shutdown = new HangingShutdown();
+
   private final WalRetention retention;
   private final BlockedReplay blockedReplay;
   private final SplitRecord splitRecord;
@@ -73,6 +73,8 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private final CloneSlots cloneSlots;
   private final Rebuilding rebuilding;
   private final Promoting promoting;
+  private Optional<HangingShutdown> shutdown = Optional.empty();
+  private volatile long askedToStop; // an incarnation
   private volatile Optional<Copying> copying = Optional.empty();
   private volatile Optional<String> trouble = Optional.empty();
 
@@ -129,7 +131,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       LocalFacts facts = rebuilding.tell(look.now(copying, trouble));
       return turn.isEffectWaiting() || facts.token().isEmpty()
           ? hostSettings.withKnown(facts)
-          : kept(facts);
+          : withShutdown(kept(facts));
     } finally {
       instance.endLook();
       turn.unlock();
@@ -168,7 +170,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
           found = catalog.keepOn(notes.life());
           known = hostSettings.keep(facts);
         }
-        case ObservedServer.Unresponsive _ -> instance.postmaster().ifPresent(shutdown::keepOn);
+        case ObservedServer.Unresponsive _ -> {}
         case ObservedServer.Absent _ -> stopVoidServer();
         case ObservedServer.Unusable _ -> {}
       }
@@ -177,6 +179,24 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       return facts.withTrouble(
           "cannot restore the PostgreSQL settings that Primacy needs: " + e.getMessage());
     }
+  }
+
+  /** Notices a shutdown, helps it to its end, and reports it until the next start. */
+  private LocalFacts withShutdown(LocalFacts facts) {
+    long life = facts.incarnation();
+    if (life != 0 && shutdown.filter(s -> s.incarnation() == life).isEmpty()) {
+      boolean asked = askedToStop == life; // a frozen postmaster would not say so
+      try {
+        shutdown =
+            instance
+                .recentPostmaster()
+                .filter(p -> asked || p.status().equals("stopping"))
+                .map(p -> new HangingShutdown(instance, p, asked, look.goneStandbys()));
+      } catch (IOException e) {
+        return facts.withTrouble("cannot read postmaster.pid: " + e.getMessage());
+      }
+    }
+    return shutdown.map(s -> s.keepOn(facts)).orElse(facts);
   }
 
   /** Stops a server whose data no longer count. No order would, because it is reported absent. */
@@ -226,7 +246,11 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    * May be called from any thread.
    */
   public boolean endCleanly(long incarnation) {
-    return new Stopping(instance).endCleanly(incarnation);
+    boolean begun = new Stopping(instance).endCleanly(incarnation);
+    if (begun) {
+      askedToStop = incarnation;
+    }
+    return begun;
   }
 
   @Override
@@ -296,7 +320,10 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
           new Bootstrapping(instance, notes).run(order.token(), deadline);
       case StartDetached _ -> start(deadline);
       case Stop _ -> new Stopping(instance).run(deadline);
-      case StopCleanly _ -> new Stopping(instance).beginCleanly();
+      case StopCleanly _ -> {
+        askedToStop = notes.life();
+        yield new Stopping(instance).beginCleanly();
+      }
       case Checkpoint order -> checkpoints.begin(order.number(), notes.life());
       case Detach _ -> new Detaching(instance, notes).run(deadline);
       case Attach order -> new Attaching(instance, ipAddress).run(order, notes, deadline);

@@ -20,7 +20,7 @@ final class SimulatedConnectionResults {
       return ProbeResult.Answer.MUTE;
     }
     if (host.isStopping() && !host.isFrozen()) {
-      return ProbeResult.Answer.REJECTED;
+      return ProbeResult.Answer.REFUSED;
     }
     if (host.answers()) {
       return switch (host.door()) {

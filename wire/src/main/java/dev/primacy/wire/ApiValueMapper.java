@@ -23,6 +23,7 @@ public final class ApiValueMapper {
   public static dev.primacy.api.v1.Observation sighting(Observation sighting) {
     return dev.primacy.api.v1.Observation.newBuilder()
         .setObserver(sighting.observer())
+        .setHeldUpBy(sighting.heldUpBy())
         .setSeen(ApiEnums.SEEN.write(sighting.seen()))
         .setMillisAgo(sighting.millisAgo())
         .build();

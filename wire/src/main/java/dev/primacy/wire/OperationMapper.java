@@ -57,6 +57,7 @@ public final class OperationMapper {
         dev.primacy.api.v1.OperationProblem.newBuilder()
             .setKind(ApiEnums.PROBLEM.write(problem.kind()))
             .setBytes(problem.bytes())
+            .setHeldUpBy(problem.heldUpBy())
             .addAllNodes(problem.nodes().stream().map(NodeId::name).toList());
     problem.verdict().map(ApiEnums.VERDICT::write).ifPresent(builder::setVerdict);
     return builder.build();

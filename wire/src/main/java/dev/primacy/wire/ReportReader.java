@@ -90,7 +90,16 @@ public final class ReportReader {
                     : Optional.empty(),
                 facts.hasTrouble() ? Optional.of(facts.getTrouble()) : Optional.empty(),
                 facts.hasExemptions() ? Optional.of(facts.getExemptions()) : Optional.empty(),
-                ServerSettingsMapper.read(facts.getSettings())));
+                ServerSettingsMapper.read(facts.getSettings()),
+                false,
+                facts.hasShutdown()
+                    ? Optional.of(shutdown(facts.getShutdown()))
+                    : Optional.empty()));
+  }
+
+  private static LocalFacts.Shutdown shutdown(dev.primacy.api.v1.Shutdown shutdown) {
+    return new LocalFacts.Shutdown(
+        shutdown.getUnderWay(), shutdown.getSeconds(), shutdown.getHeldUpBy());
   }
 
   private static Optional<ObservedServer> server(dev.primacy.api.v1.Server server) {

@@ -47,6 +47,14 @@ public final class ReportWriter {
     facts.token().ifPresent(builder::setToken);
     facts.trouble().ifPresent(builder::setTrouble);
     facts.exemptions().ifPresent(builder::setExemptions);
+    facts
+        .shutdown()
+        .ifPresent(s ->
+            builder
+                .getShutdownBuilder()
+                .setUnderWay(s.underWay())
+                .setSeconds(s.seconds())
+                .setHeldUpBy(s.heldUpBy()));
     builder.setSettings(ServerSettingsMapper.write(facts.settings()));
     facts
         .copying()

@@ -218,7 +218,9 @@ class RoundTripTest {
                 Arrays.stream(ServerFinding.Kind.values())
                     .map(kind -> new ServerFinding(kind, "work_mem", "4MB", "8MB", "a.conf:3"))
                     .toList(),
-                new TreeMap<>(Map.of("max_connections", 100L))));
+                new TreeMap<>(Map.of("max_connections", 100L))),
+            false,
+            Optional.of(new LocalFacts.Shutdown(true, 4, "archiver")));
     return new AgentReport(N1, settings, new Incarnation(1, 8), memory, facts, new MonoTime(-7));
   }
 

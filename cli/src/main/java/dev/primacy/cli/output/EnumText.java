@@ -38,6 +38,7 @@ final class EnumText {
       case VERDICT_AGENT_SILENT,
           VERDICT_CUT_OFF,
           VERDICT_OVERLOADED,
+          VERDICT_STOPPING,
           VERDICT_SUSPECTED,
           VERDICT_REPLACED_BY_ORDER,
           VERDICT_BECOMING_PRIMARY,

@@ -20,6 +20,7 @@ import dev.primacy.cli.output.Columns.Cell;
 import dev.primacy.cli.output.TerminalCapabilities.Tone;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The output of the {@code explain} command: one change of primary with its evidence and the time
@@ -74,6 +75,11 @@ public final class ExplainText {
           operation.getCause().getNode() + ": " + EnumText.of(operation.getCause().getVerdict()));
       operation.getCause().getEvidenceList().forEach(this::addEvidence);
     }
+    Stream.concat(
+            Stream.of(operation.getProblem().getHeldUpBy()),
+            operation.getCause().getEvidenceList().stream().map(Observation::getHeldUpBy))
+        .filter(words -> !words.isEmpty())
+        .forEach(words -> title("stop", "held up by " + words));
     if (operation.hasForced()) {
       title(
           "ordered",

@@ -40,11 +40,12 @@ public final class OperationProblemText {
           "a pooler was not ready; run primacy check, and if it finds no problem with a pooler, end the long transactions on %s"
               .formatted(primary);
       case OPERATION_PROBLEM_KIND_CHECKPOINT_TOO_SLOW ->
-          "the checkpoint on %s took too long".formatted(primary);
+          "the checkpoint or the archiver on %s took too long".formatted(primary);
       case OPERATION_PROBLEM_KIND_PRIMARY_AGENT_SILENT -> silent(primary);
       case OPERATION_PROBLEM_KIND_TARGET_AGENT_SILENT -> silent(target);
       case OPERATION_PROBLEM_KIND_PRIMARY_NOT_STOPPED -> primary + " did not stop in time";
       case OPERATION_PROBLEM_KIND_PRIMARY_NOT_STOPPED_CLEANLY -> primary + " did not stop cleanly";
+      case OPERATION_PROBLEM_KIND_PRIMARY_STOPPED_SLOWLY -> primary + " stopped slowly";
       case OPERATION_PROBLEM_KIND_TARGET_LACKS_WAL ->
           "%s did not receive all that %s wrote".formatted(target, primary);
       case OPERATION_PROBLEM_KIND_MANAGERS_LOST ->

@@ -45,6 +45,7 @@ final class EvidenceCodec {
       builder.addEvidence(
           DomainProto.Observation.newBuilder()
               .setObserver(sighting.observer())
+              .setHeldUpBy(sighting.heldUpBy())
               .setSeen(LogEnums.SEEN.write(sighting.seen()))
               .setMillisAgo(sighting.millisAgo()));
     }
@@ -57,7 +58,11 @@ final class EvidenceCodec {
         LogEnums.VERDICT.read(cause.getVerdict()),
         cause.getEvidenceList().stream()
             .map(s ->
-                new Observation(s.getObserver(), LogEnums.SEEN.read(s.getSeen()), s.getMillisAgo()))
+                new Observation(
+                    s.getObserver(),
+                    LogEnums.SEEN.read(s.getSeen()),
+                    s.getMillisAgo(),
+                    s.getHeldUpBy()))
             .toList());
   }
 

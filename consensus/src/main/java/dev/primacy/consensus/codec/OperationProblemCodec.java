@@ -17,7 +17,8 @@ final class OperationProblemCodec {
     DomainProto.OperationProblem.Builder builder =
         DomainProto.OperationProblem.newBuilder()
             .setKind(LogEnums.PROBLEM.write(problem.kind()))
-            .setBytes(problem.bytes());
+            .setBytes(problem.bytes())
+            .setHeldUpBy(problem.heldUpBy());
     problem.verdict().map(LogEnums.VERDICT::write).ifPresent(builder::setVerdict);
     problem.nodes().forEach(node -> builder.addNodes(node.name()));
     return builder.build();
@@ -29,6 +30,7 @@ final class OperationProblemCodec {
         LogEnums.PROBLEM.read(problem.getKind()),
         hasVerdict ? Optional.of(LogEnums.VERDICT.read(problem.getVerdict())) : Optional.empty(),
         problem.getBytes(),
-        problem.getNodesList().stream().map(NodeId::new).toList());
+        problem.getNodesList().stream().map(NodeId::new).toList(),
+        problem.getHeldUpBy());
   }
 }

@@ -5,8 +5,13 @@ package dev.primacy.core.cluster;
  *
  * @param observer a manager's name, or {@code agent} or {@code standby} and the node's name
  * @param millisAgo its age at the time of the decision, by the deciding manager's monotonic clock
+ * @param heldUpBy the processes that held up the server's shutdown, in words; mostly empty
  */
-public record Observation(String observer, Seen seen, long millisAgo) {
+public record Observation(String observer, Seen seen, long millisAgo, String heldUpBy) {
+
+  public Observation(String observer, Seen seen, long millisAgo) {
+    this(observer, seen, millisAgo, "");
+  }
 
   /** The kinds of observation. */
   public enum Seen {

@@ -10,9 +10,10 @@ import java.util.Optional;
  * @param verdict the verdict on the primary, for {@link Kind#PRIMARY_NOT_HEALTHY}
  * @param bytes how much WAL the target had to replay, for {@link Kind#TARGET_BEHIND}; otherwise 0
  * @param nodes the nodes that an operator gave up, for {@link Kind#MANAGERS_LOST}
+ * @param heldUpBy the processes that held up the primary's shutdown, in words; mostly empty
  */
 public record OperationProblem(
-    Kind kind, Optional<Verdict> verdict, long bytes, List<NodeId> nodes) {
+    Kind kind, Optional<Verdict> verdict, long bytes, List<NodeId> nodes, String heldUpBy) {
 
   /** The kinds of problems. */
   public enum Kind {
@@ -36,6 +37,8 @@ public record OperationProblem(
     PRIMARY_NOT_STOPPED,
     PRIMARY_NOT_STOPPED_CLEANLY,
     TARGET_LACKS_WAL,
+    /** The switchover went on, but writes paused for longer than usual. */
+    PRIMARY_STOPPED_SLOWLY,
 
     /** All managers lost the cluster's record. It was recovered without some of the nodes. */
     MANAGERS_LOST
@@ -43,6 +46,14 @@ public record OperationProblem(
 
   public OperationProblem {
     nodes = List.copyOf(nodes);
+  }
+
+  public OperationProblem(Kind kind, Optional<Verdict> verdict, long bytes, List<NodeId> nodes) {
+    this(kind, verdict, bytes, nodes, "");
+  }
+
+  public static OperationProblem ofStop(Kind kind, String heldUpBy) {
+    return new OperationProblem(kind, Optional.empty(), 0, List.of(), heldUpBy);
   }
 
   public static OperationProblem of(Kind kind) {

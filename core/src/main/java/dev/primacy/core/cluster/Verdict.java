@@ -29,6 +29,8 @@ public enum Verdict {
    * failover.
    */
   OVERLOADED,
+  /** Its server shuts down. Its agent sees to it that this ends, and then a failover follows. */
+  STOPPING,
   /** Nothing is wrong with it: an operator wants another node as primary. */
   REPLACED_BY_ORDER,
   /** It is about to become primary, and nothing is wrong with it. */

@@ -257,6 +257,7 @@ public record ClusterView(
           UNREACHABLE,
           FROZEN,
           STORAGE_HUNG,
+          STOPPING,
           REPLACED_BY_ORDER,
           BECOMING_PRIMARY,
           SUSPECTED,

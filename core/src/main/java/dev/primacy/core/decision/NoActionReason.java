@@ -51,6 +51,7 @@ public enum NoActionReason {
       case HEALTHY -> Optional.of(PRIMARY_HEALTHY);
       case AGENT_SILENT -> Optional.of(AGENT_SILENT_DATABASE_ANSWERS);
       case OVERLOADED -> Optional.of(PRIMARY_OVERLOADED);
+      case STOPPING -> Optional.of(WAITING_FOR_PRIMARY_TO_STOP);
       case CUT_OFF -> Optional.of(STANDBY_HEARS_PRIMARY);
       case DUPLICATE -> Optional.of(NODE_CLAIMED_TWICE);
       case SUSPECTED, UNKNOWN, REPLACED_BY_ORDER, BECOMING_PRIMARY ->

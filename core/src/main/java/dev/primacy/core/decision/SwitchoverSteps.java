@@ -11,6 +11,7 @@ import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import java.time.Duration;
 import java.util.Optional;
@@ -21,7 +22,8 @@ import java.util.Optional;
  * failover (protocol: Switchover).
  *
  * <p>Each step has a deadline. Before the old primary is stopped, a missed deadline costs nothing.
- * Afterwards, the old primary is preferred in the choice.
+ * Afterwards, the old primary is preferred in the choice. The time that its shutdown takes does not
+ * count.
  */
 final class SwitchoverSteps {
 
@@ -78,33 +80,49 @@ final class SwitchoverSteps {
     NodeId to = move.order().to();
     Optional<AgentReport> old =
         view.report(from).filter(r -> r.obeys(view.state().epoch(), move.index()));
-    boolean late = lasts(view, FOR_STOP);
+    // The last report counts even if it is not fresh: the agent of a slow host is often late.
+    Optional<LocalFacts> facts = view.sight(from).report().map(h -> h.report().facts());
+    Duration limit = view.times().grace().multipliedBy(FOR_STOP);
+    if (facts.filter(LocalFacts::isStopping).isPresent()
+        && !view.sight(from).isSilentFor(view.now(), limit)) {
+      return new Hold(NoActionReason.WAITING_FOR_PRIMARY_TO_STOP); // its agent ends a hanging stop
+    }
+    int took = facts.flatMap(LocalFacts::shutdown).map(LocalFacts.Shutdown::seconds).orElse(0);
+    boolean late = view.operationLasts(limit.plusSeconds(took));
+    String heldUpBy = facts.map(LocalFacts::stopHeldUpBy).orElse("");
     if (old.isPresent()
         && old.get().server() instanceof ObservedServer.Down(boolean attached, var end)
         && !attached) {
-      return stopped(view, from, to, end, late);
+      return stopped(view, move, end, late, heldUpBy);
     }
     if (isGone(view, from)) {
-      return candidate(to, Kind.PRIMARY_AGENT_SILENT);
+      return candidate(to, Kind.PRIMARY_AGENT_SILENT, heldUpBy);
     }
     if (isGone(view, to)) {
-      return candidate(from, Kind.TARGET_AGENT_SILENT);
+      return candidate(from, Kind.TARGET_AGENT_SILENT, heldUpBy);
     }
     return late
-        ? candidate(from, Kind.PRIMARY_NOT_STOPPED)
+        ? candidate(from, Kind.PRIMARY_NOT_STOPPED, heldUpBy)
         : new Hold(NoActionReason.WAITING_FOR_PRIMARY_TO_STOP);
   }
 
   private static Decision stopped(
-      ClusterView view, NodeId from, NodeId to, Optional<Position> end, boolean late) {
+      ClusterView view,
+      StoppingPrimary move,
+      Optional<Position> end,
+      boolean late,
+      String heldUpBy) {
+    NodeId to = move.order().to();
     if (end.isEmpty()) {
-      return candidate(to, Kind.PRIMARY_NOT_STOPPED_CLEANLY);
+      return candidate(to, Kind.PRIMARY_NOT_STOPPED_CLEANLY, heldUpBy);
     }
     if (hasFlushed(view, to, end.get())) {
-      return new Commit(new ReplicatedCommand.BeginSwitchoverEpoch(to, Optional.empty()));
+      return heldUpBy.isEmpty()
+          ? new Commit(new ReplicatedCommand.BeginSwitchoverEpoch(to, Optional.empty()))
+          : candidate(to, Kind.PRIMARY_STOPPED_SLOWLY, heldUpBy);
     }
     return late || isGone(view, to)
-        ? candidate(from, Kind.TARGET_LACKS_WAL)
+        ? candidate(move.order().from(), Kind.TARGET_LACKS_WAL, heldUpBy)
         : new Hold(NoActionReason.WAITING_FOR_TARGET);
   }
 
@@ -124,14 +142,9 @@ final class SwitchoverSteps {
         && view.operationLasts(view.times().grace());
   }
 
-  private static boolean lasts(ClusterView view, int effects) {
-    Duration limit = view.times().grace().multipliedBy(effects);
-    return view.operationLasts(limit);
-  }
-
-  private static Decision candidate(NodeId preferred, Kind problem) {
+  private static Decision candidate(NodeId preferred, Kind problem, String heldUpBy) {
     return new Commit(
         new ReplicatedCommand.BeginSwitchoverEpoch(
-            preferred, Optional.of(OperationProblem.of(problem))));
+            preferred, Optional.of(OperationProblem.ofStop(problem, heldUpBy))));
   }
 }

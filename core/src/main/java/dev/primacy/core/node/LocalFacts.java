@@ -18,6 +18,7 @@ import java.util.OptionalLong;
  * @param settings what the agent knows about the server's settings
  * @param rewindPending whether a rewind has failed or was interrupted, and can be tried again; the
  *     managers are not told
+ * @param shutdown present from the beginning of a shutdown until the next start
  */
 public record LocalFacts(
     OptionalLong systemId,
@@ -29,9 +30,10 @@ public record LocalFacts(
     Optional<String> trouble,
     Optional<String> exemptions,
     ServerSettings settings,
-    boolean rewindPending) {
+    boolean rewindPending,
+    Optional<Shutdown> shutdown) {
 
-  /** Facts without a pending rewind. */
+  /** Facts without a pending rewind, and without a shutdown. */
   public LocalFacts(
       OptionalLong systemId,
       OptionalLong token,
@@ -43,7 +45,17 @@ public record LocalFacts(
       Optional<String> exemptions,
       ServerSettings settings) {
     this(
-        systemId, token, incarnation, fsync, server, copying, trouble, exemptions, settings, false);
+        systemId,
+        token,
+        incarnation,
+        fsync,
+        server,
+        copying,
+        trouble,
+        exemptions,
+        settings,
+        false,
+        Optional.empty());
   }
 
   /** Facts without exemptions, and without settings. */
@@ -81,7 +93,8 @@ public record LocalFacts(
         trouble,
         exemptions,
         settings,
-        rewindPending);
+        rewindPending,
+        shutdown);
   }
 
   public LocalFacts with(ServerSettings known) {
@@ -95,7 +108,8 @@ public record LocalFacts(
         trouble,
         exemptions,
         known,
-        rewindPending);
+        rewindPending,
+        shutdown);
   }
 
   public LocalFacts withRewindPending(boolean pending) {
@@ -109,7 +123,40 @@ public record LocalFacts(
         trouble,
         exemptions,
         settings,
-        pending);
+        pending,
+        shutdown);
+  }
+
+  /**
+   * A shutdown of the server, whoever began it. The agent ends one that makes no progress.
+   *
+   * @param underWay false once the server has ended, or the agent has failed to end it
+   * @param seconds how long it has taken
+   * @param heldUpBy the processes that held it up, in words; empty if none did
+   */
+  public record Shutdown(boolean underWay, int seconds, String heldUpBy) {}
+
+  public LocalFacts with(Shutdown begun) {
+    return new LocalFacts(
+        systemId,
+        token,
+        incarnation,
+        fsync,
+        server,
+        copying,
+        trouble,
+        exemptions,
+        settings,
+        rewindPending,
+        Optional.of(begun));
+  }
+
+  public boolean isStopping() {
+    return shutdown.filter(Shutdown::underWay).isPresent();
+  }
+
+  public String stopHeldUpBy() {
+    return shutdown.map(Shutdown::heldUpBy).orElse("");
   }
 
   public LocalFacts withTrouble(String words) {
@@ -123,7 +170,8 @@ public record LocalFacts(
         Optional.of(words),
         exemptions,
         settings,
-        rewindPending);
+        rewindPending,
+        shutdown);
   }
 
   /** These facts without the values that change only because time passes. */

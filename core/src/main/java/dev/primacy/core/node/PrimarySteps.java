@@ -113,6 +113,9 @@ final class PrimarySteps {
       case Primary _ -> new Do(new LocalEffect.StopCleanly());
       case Down(boolean attached, _) when attached -> new Rest(Why.NO_ANSWER);
       case Down _, Standby _ -> new Rest(Why.AS_ORDERED);
+      // A signal also reaches a server that is too busy to answer.
+      case Unresponsive _ when now.facts().shutdown().isEmpty() ->
+          new Do(new LocalEffect.StopCleanly());
       case Unresponsive _ -> new Rest(Why.NO_ANSWER);
       case Absent _ -> new Rest(Why.NO_DATA);
       case Unusable _ -> new Rest(Why.UNUSABLE_DATA);

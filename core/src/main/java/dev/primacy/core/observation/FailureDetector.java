@@ -103,6 +103,10 @@ public final class FailureDetector {
           VerdictWithEvidence.of(Verdict.STORAGE_HUNG, byAgent(node, sight, Seen.COMMIT_STUCK));
       case ObservedServer.Primary _ ->
           VerdictWithEvidence.of(Verdict.HEALTHY, byAgent(node, sight, Seen.RUNNING_REPORTED));
+      // A failover would cut off its last checkpoint, its archiver and its logical subscribers.
+      case ObservedServer.Unresponsive _ when report.facts().isStopping() ->
+          VerdictWithEvidence.of(
+              Verdict.STOPPING, byAgent(node, sight, Seen.UNRESPONSIVE_REPORTED));
       case ObservedServer.Unresponsive _ -> {
         List<Observation> own = List.of(byAgent(node, sight, Seen.UNRESPONSIVE_REPORTED));
         yield suspectedSince
@@ -190,6 +194,7 @@ public final class FailureDetector {
 
   private Observation byAgent(NodeId node, NodeObservations sight, Seen seen) {
     long ago = sight.report().map(h -> now.millisSince(h.at())).orElse(0L);
-    return new Observation("agent " + node, seen, ago);
+    String heldUpBy = sight.report().map(h -> h.report().facts().stopHeldUpBy()).orElse("");
+    return new Observation("agent " + node, seen, ago, heldUpBy);
   }
 }

@@ -12,7 +12,7 @@ final class Commands {
   private static final NodeId B = new NodeId("b");
   private static final NodeId STRANGER = new NodeId("x");
   private static final OperationProblem LATE =
-      OperationProblem.of(OperationProblem.Kind.PRIMARY_NOT_STOPPED);
+      OperationProblem.ofStop(OperationProblem.Kind.PRIMARY_NOT_STOPPED, "archiver");
 
   private Commands() {}
 

@@ -20,6 +20,8 @@ public final class FactsBuilder {
   private Optional<String> trouble = Optional.empty();
   private ServerSettings settings = ServerSettings.UNKNOWN;
 
+  private Optional<LocalFacts.Shutdown> shutdown = Optional.empty();
+
   private FactsBuilder() {}
 
   public static FactsBuilder facts() {
@@ -74,8 +76,15 @@ public final class FactsBuilder {
     return this;
   }
 
+  public FactsBuilder shutdown(boolean underWay, int seconds, String heldUpBy) {
+    shutdown = Optional.of(new LocalFacts.Shutdown(underWay, seconds, heldUpBy));
+    return this;
+  }
+
   public LocalFacts build() {
-    return new LocalFacts(systemId, token, life, fsync, server, Optional.empty(), trouble)
-        .with(settings);
+    LocalFacts facts =
+        new LocalFacts(systemId, token, life, fsync, server, Optional.empty(), trouble)
+            .with(settings);
+    return shutdown.map(facts::with).orElse(facts);
   }
 }

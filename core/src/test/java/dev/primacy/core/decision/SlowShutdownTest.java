@@ -1,0 +1,94 @@
+package dev.primacy.core.decision;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.cluster.OperationProblem;
+import dev.primacy.core.cluster.OperationProblem.Kind;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.cluster.Switchover;
+import dev.primacy.core.cluster.Verdict;
+import dev.primacy.core.decision.Decision.Hold;
+import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.StandbyBuilder;
+import dev.primacy.core.given.Texts;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.observation.FailureDetector;
+import dev.primacy.core.observation.PrimaryAppointment;
+import dev.primacy.core.observation.VerdictWithEvidence;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Tests what the managers do while a primary takes long to stop, and afterwards. */
+final class SlowShutdownTest {
+
+  private static final Decision WAITS = new Hold(NoActionReason.WAITING_FOR_PRIMARY_TO_STOP);
+
+  private final ClusterBuilder cluster =
+      ClusterBuilder.aCluster()
+          .withPrimary("a")
+          .withStandby("b")
+          .withStandby("c")
+          .sees("a", new ObservedServer.Unresponsive("stopping"))
+          .facts("a", f -> f.shutdown(true, 89, "archiver"));
+
+  @Test
+  void aSwitchoverWaitsForTheStopAndThenForItsTarget() {
+    switchOver();
+    assertThat(decision()).isEqualTo(WAITS);
+    stopped();
+    assertThat(decision()).isEqualTo(new Hold(NoActionReason.WAITING_FOR_TARGET));
+    cluster.sees("b", StandbyBuilder.aStandby().at("1:200").build());
+    assertThat(decision()).isEqualTo(goesOnWithB(Kind.PRIMARY_STOPPED_SLOWLY));
+  }
+
+  @Test
+  void aLateAgentIsWaitedForButNotALostOne() {
+    switchOver();
+    cluster.silent("a", 3000);
+    assertThat(decision()).isEqualTo(WAITS);
+    cluster.silent("a", 80_000);
+    assertThat(decision()).isEqualTo(goesOnWithB(Kind.PRIMARY_AGENT_SILENT));
+  }
+
+  @Test
+  void aStopByHandEndsInAFailoverThatNamesWhatHeldItUp() {
+    assertThat(judged().verdict()).isEqualTo(Verdict.STOPPING);
+    stopped();
+    assertThat(judged().verdict()).isEqualTo(Verdict.CRASHED);
+    assertThat(judged().evidence().getFirst().heldUpBy()).isEqualTo("archiver");
+  }
+
+  private VerdictWithEvidence judged() {
+    ClusterView view = cluster.view();
+    return new FailureDetector(view.sights(), 3, view.times(), view.now())
+        .judge(
+            Texts.node("a"),
+            view.state().reigns().getLast().grant(),
+            PrimaryAppointment.HELD,
+            Optional.empty());
+  }
+
+  private void switchOver() {
+    cluster.apply(
+        new ReplicatedCommand.PrepareSwitchover(
+            new Switchover(Texts.node("a"), Texts.node("b"), "an operator")));
+    cluster.apply(new ReplicatedCommand.StopPrimary(cluster.state().epoch().next()));
+    cluster.promised("a").given(v -> v.operationMillis(90_000));
+  }
+
+  private void stopped() {
+    cluster
+        .sees("a", new ObservedServer.Down(false, Optional.of(Texts.at("1:200"))))
+        .facts("a", f -> f.shutdown(false, 89, "archiver"));
+  }
+
+  private Decision decision() {
+    return Failover.decide(cluster.view());
+  }
+
+  private static Decision goesOnWithB(Kind kind) {
+    return new Decision.Commit(
+        new ReplicatedCommand.BeginSwitchoverEpoch(
+            Texts.node("b"), Optional.of(OperationProblem.ofStop(kind, "archiver"))));
+  }
+}
