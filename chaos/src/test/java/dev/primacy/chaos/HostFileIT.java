@@ -115,7 +115,7 @@ class HostFileIT {
         .atMost(RealCluster.SOON)
         .untilAsserted(() -> {
           Run run = Run.of(cluster, "check");
-          assertThat(run.out()).contains(words);
+          assertThat(String.join("\n", run.out())).contains(words);
           assertThat(run.exit()).as(run.toString()).isEqualTo(exit);
         });
   }
