@@ -42,7 +42,7 @@ public final class ActivityInspector {
       """;
 
   private static final String SLOTS =
-      "select slot_name from pg_replication_slots where not temporary";
+      "select slot_name from pg_replication_slots where not temporary and slot_name !~ '^primacy_clone_'";
 
   // The catalogue has the same recorded version on every node, but the collation library of each
   // host may differ.

@@ -86,6 +86,7 @@ class ActivityInspectorIT {
       session.execute("create table public.t (i int)");
       session.execute("select pg_create_logical_replication_slot('cdc', 'test_decoding')");
       session.execute("select pg_create_physical_replication_slot('backup')");
+      session.execute("select pg_create_physical_replication_slot('" + CloneSlots.PREFIX + "1')");
       session.execute("begin; insert into public.t values (1); prepare transaction 'one'");
     }
     a.sql("select pg_switch_wal()");

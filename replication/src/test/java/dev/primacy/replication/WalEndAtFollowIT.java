@@ -61,6 +61,12 @@ class WalEndAtFollowIT {
     assertThat(head(THIRD)).isEqualTo(head(held.timeline()));
     TestCluster.await().until(() -> follower.standby().settled());
     assertThat(follower.standby().end().lsn()).isGreaterThanOrEqualTo(held.lsn());
+    // It has no record of the third timeline, and must first forget it.
+    follower.refuses(
+        new Promote(new Timeline(5, 4711), cluster.number(), DurabilityRule.NONE_REQUIRED));
+    follower.does(new StartDetached());
+    TestCluster.await().until(() -> follower.standby().settled());
+    assertThat(follower.standby().end().lsn()).isGreaterThanOrEqualTo(held.lsn());
     follower.does(
         new Promote(new Timeline(6, 4711), cluster.number(), DurabilityRule.NONE_REQUIRED));
   }
