@@ -30,11 +30,12 @@ final class ScenarioDraft {
   private Optional<Policy.Lease> lease;
   private Policy.Budget budget;
   private long drop;
-  private long effect;
+  private long grace;
   private long caughtUp;
   private long reload;
   private long step;
   private long replay;
+  private long promotion;
   private long retry;
   private long senderTimeout;
   private ProtocolSafetyRuleSwitches rules = ProtocolSafetyRuleSwitches.ALL;
@@ -71,7 +72,7 @@ final class ScenarioDraft {
     lease = someLease();
     budget = someBudget();
     drop = dice.between(100, 400);
-    effect = dice.between(300, 800);
+    grace = dice.between(300, 800);
     caughtUp = dice.between(96, 10_000);
     reload = dice.between(100, 2000);
     step = dice.between(200, 2000);
@@ -98,7 +99,35 @@ final class ScenarioDraft {
 
   /** Creates a scenario with a few kinds of faults, and enough time to recover afterwards. */
   static ScenarioDraft wide(long seed) {
-    return new ScenarioDraft(seed);
+    ScenarioDraft draft = new ScenarioDraft(seed);
+    // A slow standby could never catch up with a primary that keeps only a few records.
+    return draft.walKept == Long.MAX_VALUE && new Dice(seed ^ 0x510E527FADE682D1L).chance(0.15)
+        ? draft.slowed()
+        : draft;
+  }
+
+  /** Creates a scenario in which everything is slow, and nothing fails. */
+  static ScenarioDraft slowWithoutFaults(long seed) {
+    ScenarioDraft draft = new ScenarioDraft(seed).slowed().withoutLease();
+    draft.faults = List.of();
+    draft.loss = 0;
+    draft.lateProposals = 0;
+    draft.caughtUp = Long.MAX_VALUE;
+    draft.walKept = Long.MAX_VALUE;
+    draft.isolationLimit = Optional.empty();
+    return draft;
+  }
+
+  /**
+   * Makes every step of the hosts slow, promotions longer than the grace, and replay lag behind.
+   */
+  private ScenarioDraft slowed() {
+    Dice own = new Dice(seed ^ 0x9B05688C2B3E6C1FL);
+    step *= own.between(2, 8);
+    reload *= own.between(2, 8);
+    replay = own.between(10, 100) * MILLI;
+    promotion = own.between(10, 2 * grace) * MILLI;
+    return this;
   }
 
   /**
@@ -113,7 +142,7 @@ final class ScenarioDraft {
     draft.required = 1;
     draft.degrade = new AsyncFallbackPolicy.Never();
     draft.drop = dice.between(10, 100);
-    draft.effect = dice.between(50, 200);
+    draft.grace = dice.between(50, 200);
     draft.loss = 0;
     draft.heartbeat = dice.between(10, 40) * MILLI;
     draft.lateProposals = 0;
@@ -260,7 +289,7 @@ final class ScenarioDraft {
     Times times =
         new Times(
             Duration.ofMillis(Math.max(60, heartbeat * 4 / MILLI)),
-            Duration.ofMillis(effect),
+            Duration.ofMillis(grace),
             Duration.ofMillis(drop),
             Duration.ofSeconds(2),
             caughtUp);
@@ -315,6 +344,7 @@ final class ScenarioDraft {
         reload,
         replay,
         someStart(dice.between(1000, 30_000)),
+        promotion,
         retry,
         dice.between(50_000, 200_000),
         senderTimeout,

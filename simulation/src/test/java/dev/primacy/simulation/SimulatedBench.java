@@ -30,7 +30,18 @@ final class SimulatedBench implements ContractWorld {
 
   private static final SimulatedDurations PACE =
       new SimulatedDurations(
-          500, 200, 1000, 1000, 5000, 10_000, 100_000, 2_000_000, 16L << 20, 400, Long.MAX_VALUE);
+          500,
+          200,
+          1000,
+          1000,
+          5000,
+          0,
+          10_000,
+          100_000,
+          2_000_000,
+          16L << 20,
+          400,
+          Long.MAX_VALUE);
 
   private record Sent(long number, AtomicBoolean acknowledged) implements Commit {
     @Override

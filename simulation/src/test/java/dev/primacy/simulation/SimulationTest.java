@@ -24,8 +24,15 @@ final class SimulationTest {
     System.out.printf("%s in %.1f s%n", found.sum(), found.seconds());
     assertThat(found.failed())
         .as(() ->
-            "%d of %d seeds fail; the first:%n%s"
-                .formatted(found.failed().size(), count, found.failed().getFirst().report()))
+            "%d of %d seeds fail, such as %s; the first:%n%s"
+                .formatted(
+                    found.failed().size(),
+                    count,
+                    found.failed().stream()
+                        .limit(20)
+                        .map(f -> f.seed() + " " + f.invariant())
+                        .toList(),
+                    found.failed().getFirst().report()))
         .isEmpty();
     // A search in which nothing happened proves nothing.
     if (count >= 100) {

@@ -30,20 +30,31 @@ final class Stage {
    */
   Stage(ProtocolSafetyRuleSwitches rules, int nodes, int required) {
     // Slow agents leave time to intervene between two of their steps.
-    Scenario scenario =
-        ScenarioDraft.tight(1).nodes(nodes).required(required).actsInMillis(5).rules(rules).build();
-    world = new World(scenario, 200);
-    world.start();
-    until("all are admitted", () -> isWell(nodes, required));
+    this(
+        ScenarioDraft.tight(1)
+            .nodes(nodes)
+            .required(required)
+            .actsInMillis(5)
+            .rules(rules)
+            .build());
   }
 
-  private boolean isWell(int nodes, int required) {
+  Stage(Scenario scenario) {
+    world = new World(scenario, 200);
+    world.start();
+    until("all are admitted", this::isWell);
+  }
+
+  boolean isWell() {
+    int nodes = world.scenario().nodes();
+    int required = world.scenario().policy().required();
     ClusterState state = world.raft().state();
     return state.operation() instanceof Operation.Steady
         && state.nodes().size() == nodes
         && reign().rules().size() == 1
         && reign().newestRule().rule().required() == required
-        && reign().newestRule().rule().syncStandbys().size() == nodes - 1;
+        && reign().newestRule().rule().syncStandbys().size() == (required == 0 ? 0 : nodes - 1)
+        && standbys().stream().allMatch(node -> logged(node).grant().isPresent());
   }
 
   // --- roles ---
@@ -81,6 +92,21 @@ final class Stage {
   }
 
   // --- events ---
+
+  void orderSwitchover() {
+    new SimulatedOperator(world).move();
+  }
+
+  /** Stops agent and server of a host for a while. Its kernel still accepts connections. */
+  void stall(NodeId node, long millis) {
+    agent(node).freezeHost(true);
+    pass(millis);
+    agent(node).freezeHost(false);
+  }
+
+  String trace() {
+    return String.join("\n", world.trace().lines());
+  }
 
   /** Managers that restart have forgotten all observations. */
   void crashManagers() {

@@ -8,6 +8,7 @@ package dev.primacy.simulation.postgres;
  * @param reload until a process has read changed settings
  * @param replay one round of replay
  * @param start from the start of a server to its first answer
+ * @param promotion from the request of a promotion to the end of recovery, besides the replay
  * @param retry between two connection attempts of a receiver
  * @param status between two replies of an idle receiver
  * @param senderTimeout after which a silent standby counts as not connected
@@ -21,6 +22,7 @@ public record SimulatedDurations(
     long reload,
     long replay,
     long start,
+    long promotion,
     long retry,
     long status,
     long senderTimeout,

@@ -28,6 +28,8 @@ public final class SimulatedEffectAttempt {
     DONE,
     /** Not finished yet. The part is run again, until the deadline. */
     WAIT,
+    /** Not finished yet. The part is run again, without a deadline. */
+    WAIT_PATIENTLY,
     FAILED
   }
 
@@ -61,6 +63,7 @@ public final class SimulatedEffectAttempt {
         yield parts.isEmpty() ? ended(true) : Progress.GOING;
       }
       case WAIT -> --polls > 0 ? Progress.GOING : ended(false);
+      case WAIT_PATIENTLY -> Progress.GOING;
       case FAILED -> ended(false);
     };
   }

@@ -46,7 +46,7 @@ final class SimulatedEffectSteps {
           case Checkpoint(long number) -> checkpoint(number);
           case Detach _ -> detach();
           case Attach e -> attach(e);
-          case Promote e -> promote(e);
+          case Promote e -> promote(e).stream().map(this::patiently).toList();
           case LoadRule e -> loadRule(e.number(), SimulatedSyncStandbyNames.of(e.rule()));
           case WriteMarker e -> writeMarker(e);
           case Rewind e -> copying.rewind(e);
@@ -219,6 +219,10 @@ final class SimulatedEffectSteps {
               return Outcome.DONE;
             }),
         () ->
+            host.running().filter(i -> i.isRecovering() && i.isPromoting()).isPresent()
+                ? Outcome.WAIT_PATIENTLY
+                : Outcome.DONE,
+        () ->
             onPrimary(primary -> {
               primary.disk().standbySignal = true;
               // The rule was read back before the promotion, and every present walsender started
@@ -226,6 +230,11 @@ final class SimulatedEffectSteps {
               server.loaded(effect.number(), names, primary.disk().flushed);
               return Outcome.DONE;
             }));
+  }
+
+  /** Lets a part wait for a server that lives, but does not answer. */
+  private Part patiently(Part part) {
+    return () -> host.isFrozen() ? Outcome.WAIT_PATIENTLY : part.run();
   }
 
   private static boolean isPromoted(SimulatedInstance instance, Timeline timeline) {

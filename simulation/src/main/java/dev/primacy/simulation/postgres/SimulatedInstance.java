@@ -19,6 +19,7 @@ final class SimulatedInstance {
   private long worksSince = Long.MAX_VALUE;
   private boolean ready;
   private boolean recovering;
+  private boolean promoting;
   private boolean stopping;
   private boolean orphaned;
   private final SimulatedStartupProcess recovery;
@@ -161,8 +162,24 @@ final class SimulatedInstance {
         });
   }
 
+  /** Requests a promotion. A slow one goes on by itself, even if the agent ends meanwhile. */
   void promote() {
-    host.witness().promoted(host, leaveRecovery());
+    promoting = true;
+    if (pace().promotion() == 0) {
+      endPromotion();
+    } else {
+      later(pace().replay() + dice().between(1, pace().promotion()), this::endPromotion);
+    }
+  }
+
+  boolean isPromoting() {
+    return promoting;
+  }
+
+  private void endPromotion() {
+    if (recovering) {
+      host.witness().promoted(host, leaveRecovery());
+    }
   }
 
   /** Continues as a primary, on a timeline with the next number that no history file takes. */
