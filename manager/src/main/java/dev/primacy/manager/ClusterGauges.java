@@ -12,6 +12,7 @@ import static dev.primacy.metrics.ManagerMetric.CLUSTER_PHASE;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_POLICY_REQUIRED;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_PRIMARY_UP;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_RULE_REQUIRED;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_SILENCE_LIMIT;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_SYNC_STANDBYS;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_SYNC_STANDBYS_STREAMING;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_VERDICT;
@@ -55,6 +56,7 @@ final class ClusterGauges {
     page.set(CLUSTER_VERDICT, true, cluster, ApiValueMapper.label(verdict));
     Optional<StalledCommits> commitWait = StalledCommits.of(view);
     page.set(CLUSTER_PRIMARY_UP, view.isPrimaryUp() && commitWait.isEmpty(), cluster);
+    page.set(CLUSTER_SILENCE_LIMIT, view.times().silent().toMillis() / MILLIS, cluster);
     if (view.runningPrimary().isPresent()) {
       page.set(
           CLUSTER_COMMIT_WAIT,

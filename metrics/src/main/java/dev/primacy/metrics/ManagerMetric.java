@@ -237,6 +237,13 @@ public enum ManagerMetric implements Metric {
       "How long a commit has been waiting for standbys that do not acknowledge it; 0 while commits"
           + " succeed, or wait for less than two seconds. No series while no primary reports.",
       "cluster"),
+  CLUSTER_SILENCE_LIMIT(
+      "primacy_cluster_silence_limit_seconds",
+      GAUGE,
+      LEADING_MANAGER,
+      "How long the primary may be silent before a failover can begin. It rises above its usual value"
+          + " while the primary's reports come late, because hosts are starved or stall.",
+      "cluster"),
   CLUSTER_DEGRADED(
       "primacy_cluster_durability_degraded",
       GAUGE,

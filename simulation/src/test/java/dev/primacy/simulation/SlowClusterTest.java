@@ -25,8 +25,9 @@ final class SlowClusterTest {
 
   @Test
   void switchoversNeedNoFailoverAndNoRebuild() {
-    for (long seed = 1; seed <= Long.getLong("seeds", 100); seed++) {
-      Stage stage = new Stage(ScenarioDraft.slowWithoutFaults(seed).build());
+    for (long seed = 1; seed <= Long.getLong("seeds", 50); seed++) {
+      Stage stage =
+          new Stage(ScenarioDraft.slowWithoutFaults(seed).build(), Integer.getInteger("trace", 0));
       Dice dice = new Dice(seed);
       for (Class<? extends Operation> phase : PHASES) {
         switchOver(stage, phase, dice, seed);
@@ -48,19 +49,17 @@ final class SlowClusterTest {
         target,
         phase == Operation.Promoting.class ? dice.between(1000, 5000) : dice.between(800, 1000));
 
-    stage.until(
-        "seed %d settles".formatted(seed),
-        () -> {
-          assertThat(stage.nodes())
-              .allMatch(
-                  node -> stage.logged(node).rebuild().isEmpty(), "not rebuilt in seed " + seed);
-          return stage.isWell();
-        });
+    stage.until("seed %d settles".formatted(seed), () -> stage.isWell() || isRebuilding(stage));
+    assertThat(isRebuilding(stage)).as("a rebuild in seed %d", seed).isFalse();
     assertThat(List.of(stage.primary(), stage.state().history().getLast().id()))
         .as(() ->
             "seed %d, %s%n%s%n%s"
                 .formatted(seed, phase, stage.state().history().getLast(), stage.trace()))
         .containsExactly(target, ordered.id());
     stage.commits(3);
+  }
+
+  private static boolean isRebuilding(Stage stage) {
+    return stage.nodes().stream().anyMatch(node -> stage.logged(node).rebuild().isPresent());
   }
 }

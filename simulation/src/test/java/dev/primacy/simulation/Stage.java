@@ -31,16 +31,12 @@ final class Stage {
   Stage(ProtocolSafetyRuleSwitches rules, int nodes, int required) {
     // Slow agents leave time to intervene between two of their steps.
     this(
-        ScenarioDraft.tight(1)
-            .nodes(nodes)
-            .required(required)
-            .actsInMillis(5)
-            .rules(rules)
-            .build());
+        ScenarioDraft.tight(1).nodes(nodes).required(required).actsInMillis(5).rules(rules).build(),
+        200);
   }
 
-  Stage(Scenario scenario) {
-    world = new World(scenario, 200);
+  Stage(Scenario scenario, int tracedLines) {
+    world = new World(scenario, tracedLines);
     world.start();
     until("all are admitted", this::isWell);
   }
