@@ -20,7 +20,14 @@ final class EffectFailureMessage {
   private EffectFailureMessage() {}
 
   static String failure(LocalEffect effect, String reason) {
-    return "cannot " + what(effect) + ": " + reason;
+    return "cannot " + what(effect) + ": " + reason + remedy(reason);
+  }
+
+  private static String remedy(String reason) {
+    return reason.contains("server certificate file") || reason.contains("private key file")
+        ? "; put this host's own certificate and key there, because a clone brings none; the agent"
+            + " then starts the server"
+        : "";
   }
 
   private static String what(LocalEffect effect) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.Rewind;
+import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.postgres.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -72,6 +73,9 @@ class HostFileBackupIT extends RejoinFixture {
     assertThat(FILES)
         .filteredOn(name -> Files.notExists(file(c, name)))
         .containsExactly("server.crt", "tls/own.key", "keytab");
+    c.parameter("ssl", "on");
+    c.refuses(new StartDetached());
+    assertThat(c.facts().trouble().orElseThrow()).contains("server.crt", "this host's own");
   }
 
   private void hasItsOwnFiles() throws IOException {
