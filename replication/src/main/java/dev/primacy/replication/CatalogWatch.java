@@ -144,7 +144,9 @@ final class CatalogWatch implements AutoCloseable {
     String name = config.admin().database();
     Optional<Boolean> isOpen = allowsConnections(open, name);
     String remedy =
-        isOpen.isEmpty() ? "create database %1$s" : "alter database %1$s allow_connections true";
+        isOpen.isEmpty()
+            ? "create database %1$s template template0"
+            : "alter database %1$s allow_connections true";
     return isOpen.orElse(false)
         ? Optional.empty()
         : Optional.of(
