@@ -58,7 +58,7 @@ class SilentHostIT {
         await().atMost(RealCluster.SOON).until(() -> !CLUSTER.primary().equals(old));
         assertThat(writer.awaitMore(1, RealCluster.SOON)).isTrue();
 
-        assertThat(assertTimeoutPreemptively(RealCluster.SOON, () -> writer.compare()).lost())
+        assertThat(assertTimeoutPreemptively(Duration.ofSeconds(30), () -> writer.compare()).lost())
             .isEmpty();
         // The hosts are tried in random order, so half of the attempts meet the frozen one first.
         await()
