@@ -27,10 +27,6 @@ import java.util.Optional;
  */
 final class SwitchoverSteps {
 
-  // In units of Policy.Times.effect, the deadline for one action.
-
-  private static final int FOR_STOP = 5;
-
   private SwitchoverSteps() {}
 
   /**
@@ -82,7 +78,7 @@ final class SwitchoverSteps {
         view.report(from).filter(r -> r.obeys(view.state().epoch(), move.index()));
     // The last report counts even if it is not fresh: the agent of a slow host is often late.
     Optional<LocalFacts> facts = view.sight(from).report().map(h -> h.report().facts());
-    Duration limit = view.times().grace().multipliedBy(FOR_STOP);
+    Duration limit = view.times().stuck();
     if (facts.filter(LocalFacts::isStopping).isPresent()
         && !view.sight(from).isSilentFor(view.now(), limit)) {
       return new Hold(NoActionReason.WAITING_FOR_PRIMARY_TO_STOP); // its agent ends a hanging stop
