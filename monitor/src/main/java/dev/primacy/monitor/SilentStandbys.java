@@ -18,9 +18,6 @@ final class SilentStandbys {
   /** Twice {@code wal_receiver_status_interval}. */
   private static final Duration SILENT = Duration.ofSeconds(2);
 
-  /** Longer than a usual stall, and shorter than the restart of a host. */
-  private static final Duration MAY_CONNECT_AGAIN = Duration.ofSeconds(10);
-
   private record Silence(Sender sender, Duration lasting) {}
 
   private List<Silence> all = List.of();
@@ -57,7 +54,7 @@ final class SilentStandbys {
    */
   List<Sender> mayCountTwice(int required) {
     return all.stream()
-        .filter(s -> s.lasting().compareTo(MAY_CONNECT_AGAIN) >= 0)
+        .filter(s -> s.lasting().compareTo(SILENT) >= 0)
         .map(Silence::sender)
         .filter(sender -> sender.synchronous() && holders(sender.row().flushed()) < required)
         .toList();

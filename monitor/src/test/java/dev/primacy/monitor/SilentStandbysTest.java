@@ -25,7 +25,7 @@ class SilentStandbysTest {
   @Test
   void aSilentStandbyCanCountTwiceOnlyForWalThatTooFewHold() {
     Sender ahead = sender(1, 0, 200);
-    for (int look = 0; look <= 40; look++) {
+    for (int look = 0; look <= 8; look++) {
       assertThat(standbys.mayCountTwice(2)).isEmpty();
       standbys.see(
           List.of(ahead, sender(2, 0, 100), sender(3, look, 100)),

@@ -19,7 +19,7 @@ public final class Checkpoints implements AutoCloseable {
       """;
 
   private final LocalServerSettings config;
-  private volatile @Nullable SuperuserSession session;
+  private volatile @Nullable BackgroundSession session;
   private volatile Done done = new Done(0, 0);
   private Done begun = new Done(0, 0);
 
@@ -38,31 +38,28 @@ public final class Checkpoints implements AutoCloseable {
 
   public EffectOutcome begin(long number, long life) throws SQLException {
     Done wanted = new Done(life, number);
-    SuperuserSession before = session;
-    boolean underWay = wanted.equals(begun) && before != null && before.isOpen();
+    BackgroundSession before = session;
+    boolean underWay = wanted.equals(begun) && before != null && !before.hasEnded();
     if (underWay || wanted.equals(done)) {
       return EffectOutcome.DONE;
     }
     close();
     begun = wanted;
-    SuperuserSession opened = SuperuserSession.open(config, config.times().effect());
-    opened.answerAnyTime();
-    session = opened;
-    Thread.ofVirtual().name("checkpoint-" + number).start(() -> run(opened, wanted));
+    session =
+        BackgroundSession.begin(
+            "checkpoint-" + number,
+            config.times(),
+            answer -> SuperuserSession.open(config, answer),
+            opened -> run(opened, wanted));
     return EffectOutcome.DONE;
   }
 
-  private void run(SuperuserSession opened, Done wanted) {
-    try (opened) {
+  private void run(SuperuserSession opened, Done wanted) throws SQLException, IOException {
+    opened.execute("checkpoint");
+    if (awaitArchiver(opened)) {
       opened.execute("checkpoint");
-      if (awaitArchiver(opened)) {
-        opened.execute("checkpoint");
-      }
-      done = wanted;
-    } catch (SQLException | IOException e) {
-      // The outcome is unknown, so the checkpoint does not count as completed. If it is still
-      // needed, it is ordered again.
     }
+    done = wanted;
   }
 
   /**
@@ -90,7 +87,7 @@ public final class Checkpoints implements AutoCloseable {
 
   @Override
   public void close() {
-    SuperuserSession open = session;
+    BackgroundSession open = session;
     if (open != null) {
       open.close();
     }

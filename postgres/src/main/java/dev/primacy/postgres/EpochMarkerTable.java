@@ -59,76 +59,63 @@ public final class EpochMarkerTable implements AutoCloseable {
   private record Acknowledged(long life, Epoch epoch) {}
 
   /** One commit of a marker, in progress or ended. */
-  private static final class Attempt {
-    private final long life;
-    private final Epoch epoch;
-    private final SuperuserSession session;
-    private volatile boolean ended;
-
-    Attempt(long life, Epoch epoch, SuperuserSession session) {
-      this.life = life;
-      this.epoch = epoch;
-      this.session = session;
-    }
-  }
+  private record Attempt(long life, Epoch epoch, BackgroundSession session) {}
 
   /** Begins to write the marker. While a commit of the same epoch waits, no second one begins. */
   public EffectOutcome begin(WriteMarker order, long life) throws SQLException {
     Attempt before = latest.get();
     if (before != null && before.life == life) {
       boolean same = before.epoch.equals(order.epoch());
-      if (same && (!before.ended || acknowledged(life).equals(order.epoch()))) {
+      if (same && (!before.session.hasEnded() || acknowledged(life).equals(order.epoch()))) {
         return EffectOutcome.DONE;
       }
       before.session.close();
     }
-    Attempt attempt = new Attempt(life, order.epoch(), open(instance.config()));
-    latest.set(attempt);
-    Thread.ofVirtual().name("marker-" + order.epoch()).start(() -> write(attempt, order));
+    LocalServerSettings config = instance.config();
+    BackgroundSession writing =
+        BackgroundSession.begin(
+            "marker-" + order.epoch(),
+            config.times(),
+            answer -> open(config, answer),
+            session -> write(session, order, life));
+    latest.set(new Attempt(life, order.epoch(), writing));
     return EffectOutcome.DONE;
   }
 
   /** Opens a session in the table's database or, if that is missing or closed, in another one. */
-  public static SuperuserSession open(LocalServerSettings config) throws SQLException {
+  public static SuperuserSession open(LocalServerSettings config, Duration answer)
+      throws SQLException {
     try {
-      return SuperuserSession.open(config, DATABASE, config.times().effect());
+      return SuperuserSession.open(config, DATABASE, answer);
     } catch (SQLException e) {
       if (!SuperuserSession.lacksDatabase(e)) {
         throw e;
       }
-      return SuperuserSession.open(config, config.times().effect());
+      return SuperuserSession.open(config, answer);
     }
   }
 
-  private void write(Attempt attempt, WriteMarker order) {
-    try (attempt.session) {
-      attempt.session.answerAnyTime();
-      Connection connection = attempt.session.connection();
-      connection.setAutoCommit(false);
-      attempt.session.execute("set local synchronous_commit = on");
-      if (attempt.session.one(HAS_TABLE, row -> row.getBoolean(1))
-          && OwnDatabase.distrust(connection).isEmpty()) {
-        try (PreparedStatement insert = connection.prepareStatement(WRITE)) {
-          insert.setLong(1, order.epoch().number());
-          insert.setString(2, order.node().name());
-          insert.setLong(3, order.decision());
-          insert.executeUpdate();
-        }
-      } else {
-        attempt.session.execute("select pg_logical_emit_message(true, 'primacy', '')");
+  private void write(SuperuserSession session, WriteMarker order, long life) throws SQLException {
+    Connection connection = session.connection();
+    connection.setAutoCommit(false);
+    session.execute("set local synchronous_commit = on");
+    if (session.one(HAS_TABLE, row -> row.getBoolean(1))
+        && OwnDatabase.distrust(connection).isEmpty()) {
+      try (PreparedStatement insert = connection.prepareStatement(WRITE)) {
+        insert.setLong(1, order.epoch().number());
+        insert.setString(2, order.node().name());
+        insert.setLong(3, order.decision());
+        insert.executeUpdate();
       }
-      connection.clearWarnings();
-      connection.commit();
-      // If the wait for standbys was cancelled, COMMIT succeeds with a warning. The row may then be
-      // on the primary alone, so it does not count.
-      if (connection.getWarnings() == null) {
-        acknowledged.set(new Acknowledged(attempt.life, attempt.epoch));
-      }
-    } catch (SQLException e) {
-      // The outcome is unknown, so the marker does not count as written. If it is still needed, it
-      // is ordered again.
-    } finally {
-      attempt.ended = true;
+    } else {
+      session.execute("select pg_logical_emit_message(true, 'primacy', '')");
+    }
+    connection.clearWarnings();
+    connection.commit();
+    // If the wait for standbys was cancelled, COMMIT succeeds with a warning. The row may then be
+    // on the primary alone, so it does not count.
+    if (connection.getWarnings() == null) {
+      acknowledged.set(new Acknowledged(life, order.epoch()));
     }
   }
 

@@ -125,7 +125,7 @@ final class CatalogWatch implements AutoCloseable {
     if (kept != null && kept.isOpen()) {
       return kept;
     }
-    SuperuserSession opened = EpochMarkerTable.open(config);
+    SuperuserSession opened = EpochMarkerTable.open(config, config.times().patience());
     opened.answerAnyTime();
     session = opened;
     return opened;

@@ -389,7 +389,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     if (closedEnd().isPresent()) {
       return closedEnd();
     }
-    ServerState state = instance.state();
+    ServerState state = promoting.state();
     Optional<Lsn> end = state.inRecovery() ? notes.settledEnd(state) : Optional.empty();
     return end.isEmpty() ? Optional.empty() : WalEnd.at(instance.directory(), end.get(), state);
   }

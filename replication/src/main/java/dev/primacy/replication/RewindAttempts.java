@@ -19,7 +19,7 @@ final class RewindAttempts {
   // PostgreSQL's programs have one exit status for all errors, so their words must tell.
   private static final Pattern PASSING_WORDS =
       Pattern.compile(
-          "connection|could not connect|could not (send|receive) data|SSL SYSCALL|could not translate host|replication stream was terminated|disconnected|canceling statement");
+          "connection|could not connect|could not (send|receive) data|SSL SYSCALL|could not translate host|replication stream was terminated|canceling statement");
 
   private long order;
   private int errors;

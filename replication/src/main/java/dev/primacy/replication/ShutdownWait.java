@@ -78,6 +78,14 @@ record ShutdownWait(Stage stage, List<Child> processes, List<String> progress) {
     if (instance.directory().isShutDown()) {
       List<Child> last = all.stream().filter(c -> c.is("walsender") || c.is("archiver")).toList();
       List<String> progress = new ArrayList<>(progressOf(last));
+      // The archiver itself only waits while archive_command works.
+      last.stream()
+          .filter(c -> c.is("archiver"))
+          .flatMap(c -> ProcessHandle.of(c.process().pid()).stream())
+          .flatMap(ProcessHandle::descendants)
+          .flatMap(p -> RunningProcesses.see((int) p.pid()).stream())
+          .map(RunningProcesses::progress)
+          .forEach(progress::add);
       progress.add(
           Files.getLastModifiedTime(instance.directory().wal().resolve("archive_status"))
               .toString());

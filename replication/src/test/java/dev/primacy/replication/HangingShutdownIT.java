@@ -113,7 +113,8 @@ class HangingShutdownIT {
 
   @Test
   void aStopThatMakesProgressIsNotCutShort() throws Exception {
-    archiveFiveFiles("sleep 2.3"); // together longer than ShutdownLimits.FOR_SERVER
+    // The first file alone takes longer than ShutdownLimits.FOR_SERVER.
+    archiveFiveFiles("if mkdir ../slow; then for i in $(seq 12); do sleep 1; done; fi");
 
     a.does(new LocalEffect.StopCleanly());
 

@@ -3,10 +3,12 @@ package dev.primacy.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.DurabilityRule;
+import dev.primacy.core.cluster.Epoch;
 import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.Timeline;
+import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.Promote;
@@ -285,14 +287,28 @@ class PromotingIT {
   }
 
   @Test
-  void theAgentReportsWhileTheWholeServerStallsAndThenThePromotionEnds() throws Exception {
+  void aPromotionOutlastsAStallBeforeItsRequest() throws Exception {
+    b.does(new Detach());
+    Promote order = promotion(NINTH);
+    b.signalAll(Libc.SIGSTOP);
+
+    outlastsTheStall(order, THREADS.submit(() -> b.local.perform(order)));
+  }
+
+  @Test
+  void aPromotionOutlastsAStallAfterItsRequest() throws Exception {
     b.does(new Detach());
     Promote order = promotion(NINTH);
     holdUpReplay(b, Libc.SIGSTOP);
     Future<Boolean> promoted = THREADS.submit(() -> b.local.perform(order));
     TestCluster.await().until(() -> Files.exists(b.config.dataDir().resolve("promote")));
-
     b.signalAll(Libc.SIGSTOP);
+
+    outlastsTheStall(order, promoted);
+  }
+
+  /** The agent must be able to look and report meanwhile. */
+  private void outlastsTheStall(Promote order, Future<Boolean> promoted) throws Exception {
     try {
       TestCluster.await()
           .during(Duration.ofSeconds(3))
@@ -324,12 +340,20 @@ class PromotingIT {
   @Test
   void aServerWithSlowLoginsIsSeenAndIsPromoted() throws Exception {
     b.does(new Stop());
-    b.parameter("pre_auth_delay", "1");
+    b.parameter("pre_auth_delay", "3");
 
     b.does(new StartDetached());
     TestCluster.await()
         .until(() -> b.facts().server() instanceof ObservedServer.Standby s && s.settled());
-    b.does(promotion(NINTH));
+    b.does(new Promote(NINTH, cluster.number(), DurabilityRule.NONE_REQUIRED));
+    Epoch ninth = new Epoch(9);
+    b.does(new LocalEffect.WriteMarker(ninth, b.node, 1));
+    b.does(new LocalEffect.Checkpoint(7));
+    TestCluster.await()
+        .until(() ->
+            b.facts().server() instanceof ObservedServer.Primary p
+                && p.marker().equals(ninth)
+                && p.checkpointed() == 7);
   }
 
   @Test

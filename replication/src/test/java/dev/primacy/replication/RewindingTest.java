@@ -17,4 +17,16 @@ final class RewindingTest {
         .hasValue(new HistoryFiles.Fork(12, Lsn.parse("1/3000140")));
     assertThat(Rewinding.parting("pg_rewind: reading source file list")).isEmpty();
   }
+
+  @Test
+  void aFullDiskIsNoLostConnection() {
+    assertThat(
+            RewindAttempts.isPassing(
+                "pg_receivewal failed: No space left on device / error: disconnected"))
+        .isFalse();
+    assertThat(
+            RewindAttempts.isPassing(
+                "pg_receivewal failed: server closed the connection unexpectedly / error: disconnected"))
+        .isTrue();
+  }
 }
