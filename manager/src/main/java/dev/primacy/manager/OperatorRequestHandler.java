@@ -91,7 +91,7 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
     answer(
         answer,
         () ->
-            request.getInspect() && leaderElsewhere().isEmpty()
+            request.getInspect()
                 ? questions.inspectedStatus(request.getCluster())
                 : questions.status(request.getCluster()));
   }
@@ -164,7 +164,7 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
                 .orElseGet(() -> resumeHere(request)));
   }
 
-  /** Allows automatic failovers again, if this manager leads. */
+  /** Ends the delay of automatic failovers, if this manager leads. */
   ResumeFailoversResponse resumeHere(ResumeFailoversRequest request) {
     questions.snapshot(request.getCluster());
     return new ResumeFailoversHandler(orders()).order(request);

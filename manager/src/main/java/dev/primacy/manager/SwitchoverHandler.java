@@ -9,6 +9,7 @@ import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Operation;
+import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.Switchover;
 import dev.primacy.core.decision.ClusterView;
@@ -19,6 +20,7 @@ import dev.primacy.core.decision.WriteGap;
 import dev.primacy.core.node.ServerActivity;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.ReplayMapper;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -104,8 +106,8 @@ final class SwitchoverHandler {
   }
 
   /**
-   * Returns the first standby by name that passes all checks. If none does, returns the first one,
-   * to show why.
+   * Returns the first standby by name that passes all checks. If none does, returns the first one
+   * that may be promoted, to show why.
    */
   private static NodeId best(ClusterView view, NodeId from) {
     List<NodeId> standbys =
@@ -114,13 +116,18 @@ final class SwitchoverHandler {
         .filter(id ->
             SwitchoverPreflight.of(view, id).stream().allMatch(SwitchoverPreflight.Finding::passed))
         .findFirst()
-        .or(() -> standbys.stream().findFirst())
+        .or(() -> standbys.stream().min(Comparator.comparing(id -> isExcluded(view, id))))
         .orElseThrow(() ->
             Refusal.of(
                     Refusal.Reason.UNKNOWN_NODE,
                     view.state().id()
                         + " has no standby that could become primary; add a node first")
                 .toException());
+  }
+
+  private static boolean isExcluded(ClusterView view, NodeId id) {
+    return view.state().nodes().find(id).orElseThrow().settings().promotion()
+        == PromotionPriority.MUST_NOT;
   }
 
   /** Returns the node to which a switchover in progress moves the primary. */

@@ -40,6 +40,8 @@ final class ReplicationRole {
   // Comparing a password with a hash is slow on purpose, so the last result is kept.
   private List<String> compared = List.of();
   private boolean fits;
+  // Stays set until the role has the password, because the attempt may fail.
+  private boolean isNewFile;
 
   /**
    * @param member a role without the right to replicate that can act as this one
@@ -72,7 +74,7 @@ final class ReplicationRole {
     }
     Path file = config.replication().passwordFile();
     boolean hadPassword = Files.exists(config.passFile());
-    boolean isNewFile = new HostOwnedFiles(config).refreshPassFile() && hadPassword;
+    isNewFile |= new HostOwnedFiles(config).refreshPassFile() && hadPassword;
     String password = HostOwnedFiles.password(file);
     if (!fits(found.hash(), password)) {
       if (!isNewFile || !found.replicates() || password.isEmpty()) {
@@ -84,6 +86,7 @@ final class ReplicationRole {
       new CatalogObjects(session).setPassword(name, password);
       LOG.info("the role {} got the new password in {}", name, file);
     }
+    isNewFile = false;
     if (!found.replicates()) {
       return lockedOut("may not replicate", "alter role " + role + " replication");
     }

@@ -98,7 +98,7 @@ public sealed interface ReplicatedCommand {
 
   /**
    * Sets the count of automatic failovers back to 0. An operator ordered it, or a primary has
-   * served undisturbed for long enough.
+   * lasted for long enough.
    */
   record ResumeFailovers() implements ReplicatedCommand {}
 

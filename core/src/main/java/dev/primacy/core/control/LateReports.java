@@ -1,11 +1,17 @@
 package dev.primacy.core.control;
 
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Epoch;
 import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.Incarnation;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Measures how slow the hosts of a cluster are, by the late reports of its primary's agent.
@@ -25,8 +31,22 @@ final class LateReports {
 
   private final List<Gap> longestFirst = new ArrayList<>();
 
-  /** Notes the time between two reports over one connection. */
-  void noteGap(Duration length, Times configured, MonoTime now) {
+  /** A report in which the server had answered its agent. */
+  private record Answer(Epoch epoch, Incarnation incarnation, MonoTime at) {}
+
+  private Optional<Answer> last = Optional.empty();
+
+  /** Takes a report of the primary's agent. One without an answer of the server counts as none. */
+  void see(AgentReport report, ClusterState state, MonoTime now) {
+    if (!(report.server() instanceof ObservedServer.Unresponsive)) {
+      last.filter(
+              a -> a.epoch().equals(state.epoch()) && a.incarnation().equals(report.incarnation()))
+          .ifPresent(a -> noteGap(now.since(a.at()), state.policy().times(), now));
+      last = Optional.of(new Answer(state.epoch(), report.incarnation(), now));
+    }
+  }
+
+  private void noteGap(Duration length, Times configured, MonoTime now) {
     if (length.compareTo(configured.doubtful()) > 0) {
       longestFirst.add(new Gap(length, now));
       longestFirst.sort(Comparator.comparing(Gap::length).reversed());

@@ -88,11 +88,8 @@ final class ManagerObservations {
 
   void reported(AgentReport report, ClusterState state, MonoTime now) {
     NodeObservations sight = sights.getOrDefault(report.node(), NodeObservations.NOTHING);
-    if (sight.connected() && state.primary().filter(report.node()::equals).isPresent()) {
-      sight
-          .report()
-          .ifPresent(
-              last -> lateReports.noteGap(now.since(last.at()), state.policy().times(), now));
+    if (state.primary().filter(report.node()::equals).isPresent()) {
+      lateReports.see(report, state, now);
     }
     if (report.hasJustEnrolled(state)) {
       sight = sight.beforeEnrolment(report);

@@ -57,7 +57,7 @@ public final class FailoverWarnings {
         Stream.concat(Stream.of(primary), standbys.stream())
             .filter(n -> n.found().isPresent())
             .toList();
-    nodes.forEach(node -> all.addMissing(node, nodes));
+    nodes.forEach(node -> all.addMissing(node, primary, nodes));
     List<String> unlogged = inventory(primary).unlogged();
     if (!unlogged.isEmpty()) {
       all.add(
@@ -70,14 +70,15 @@ public final class FailoverWarnings {
     return all.warnings;
   }
 
-  private void addMissing(Inspected node, List<Inspected> all) {
+  private void addMissing(Inspected node, Inspected primary, List<Inspected> all) {
     List<String> missing = inventory(node).missing();
     if (!missing.isEmpty()) {
       // What no host has is often a leftover, and a change of primary makes nothing worse.
       boolean everywhere =
-          all.stream()
-              .map(FailoverWarnings::inventory)
-              .allMatch(other -> !other.complete() || other.missing().containsAll(missing));
+          inventory(primary).missing().containsAll(missing)
+              && all.stream()
+                  .map(FailoverWarnings::inventory)
+                  .allMatch(other -> !other.complete() || other.missing().containsAll(missing));
       add(
           everywhere ? Kind.MISSING_EVERYWHERE : Kind.MISSING_ON_HOST,
           "%s lacks %s; applications that need this fail there, so install it on that host"

@@ -207,7 +207,8 @@ final class NodeAdmission {
     long admitted =
         view.state().nodes().byId().entrySet().stream()
             .filter(e -> e.getValue().grant().isPresent())
-            .filter(e -> view.report(e.getKey()).isPresent())
+            .filter(e -> e.getValue().settings().acknowledge())
+            .filter(e -> view.report(e.getKey()).filter(r -> r.facts().fsync()).isPresent())
             .filter(e -> !needsCopy(view, e.getKey()))
             .count();
     return admitted >= view.state().reigns().getLast().newestRule().rule().required();

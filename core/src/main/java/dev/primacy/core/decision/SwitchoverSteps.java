@@ -79,8 +79,7 @@ final class SwitchoverSteps {
     // The last report counts even if it is not fresh: the agent of a slow host is often late.
     Optional<LocalFacts> facts = view.sight(from).report().map(h -> h.report().facts());
     Duration limit = view.times().stuck();
-    if (facts.filter(LocalFacts::isStopping).isPresent()
-        && !view.sight(from).isSilentFor(view.now(), limit)) {
+    if (facts.filter(LocalFacts::isStopping).isPresent() && !isGone(view, from)) {
       return new Hold(NoActionReason.WAITING_FOR_PRIMARY_TO_STOP); // its agent ends a hanging stop
     }
     int took = facts.flatMap(LocalFacts::shutdown).map(LocalFacts.Shutdown::seconds).orElse(0);

@@ -42,13 +42,15 @@ public record WriteGap(
 
   /** Returns empty if too few standbys would be left to acknowledge a commit. */
   static Optional<WriteGap> ofFailover(ClusterView view, NodeId candidate, List<NodeId> followers) {
+    Duration noticed = view.times().silent().plus(FailoverDelay.forSilence(view.state()));
     Duration fenced =
         view.state()
             .policy()
             .lease()
             .filter(_ -> view.state().reigns().getLast().mayBeAsync())
             .map(Policy.Lease::length)
-            .orElse(view.times().silent().plus(FailoverDelay.forSilence(view.state())));
+            .filter(lease -> lease.compareTo(noticed) > 0)
+            .orElse(noticed);
     return of(
         view,
         fenced,

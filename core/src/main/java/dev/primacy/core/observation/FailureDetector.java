@@ -66,7 +66,11 @@ public final class FailureDetector {
       return new VerdictWithEvidence(
           Verdict.DUPLICATE, List.of(), true); // one of the two may be reachable
     }
-    Optional<AgentReport> fresh = sight.fresh(now, times.doubtful());
+    // A server that stops refuses connections. With a late agent, that would look like a crash.
+    Optional<AgentReport> fresh =
+        sight
+            .fresh(now, times.doubtful())
+            .or(() -> sight.fresh(now, times.stuck()).filter(r -> r.facts().isStopping()));
     if (fresh.isPresent()) {
       return judgeReport(node, admission, office, sight, fresh.get(), suspectedSince);
     }

@@ -7,10 +7,12 @@ import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -53,6 +55,17 @@ final class SlowPrimaryTest {
     }
 
     assertThat(now.millisSince(last)).as(why).isEqualTo(expectedMillis);
+  }
+
+  @Test
+  void aSlowServerCountsAlthoughItsAgentIsPunctual() {
+    ObservedServer running = cluster.sights().report("a").server();
+    for (int i = 0; i <= 6; i++) {
+      cluster.sees("a", i % 2 == 0 ? running : new ObservedServer.Unresponsive("no answer"));
+      report("a", 500);
+    }
+
+    assertThat(controller.view(now).times().silent()).hasSeconds(3);
   }
 
   private void report(String node, int afterMillis) {

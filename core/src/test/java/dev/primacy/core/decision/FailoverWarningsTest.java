@@ -43,4 +43,13 @@ final class FailoverWarningsTest {
             ssl -> assertThat(ssl).startsWith("ssl is 'off' on b, but 'on' on the primary a"),
             rule -> assertThat(rule).startsWith("b lacks client rules").endsWith("host shop"));
   }
+
+  @Test
+  void aLatePrimaryDoesNotExcuseAStandby() {
+    Inspected late = new Inspected(new NodeId("a"), Optional.empty());
+
+    assertThat(FailoverWarnings.ofInventories(late, List.of(node("b", "on", "all", "a locale"))))
+        .extracting(SwitchoverWarning::kind)
+        .containsExactly(Kind.MISSING_ON_HOST);
+  }
 }

@@ -285,6 +285,14 @@ final class NodeAdmissionTest {
                 .given(v -> v.operationMillis(2000)),
             "rebuild a DIVERGED"),
         arguments(
+            "a standby that never acknowledges is no reason to wait for CONFIRM",
+            chosenB()
+                .neverAcknowledges("c")
+                .promised("a")
+                .sees("a", diverged)
+                .given(v -> v.operationMillis(2000)),
+            "rebuild a DIVERGED"),
+        arguments(
             "the only second copy of a commit is not rewound",
             chosenB()
                 .sees("c", aStandby().at("1:99").build())

@@ -58,6 +58,15 @@ final class SlowShutdownTest {
     assertThat(judged().evidence().getFirst().heldUpBy()).isEqualTo("archiver");
   }
 
+  @Test
+  void aLateAgentDoesNotTurnAStopIntoACrash() {
+    cluster.silent("a", 3000);
+    assertThat(judged().verdict()).isEqualTo(Verdict.STOPPING);
+
+    cluster.silent("a", 80_000);
+    assertThat(judged().verdict()).isNotEqualTo(Verdict.STOPPING);
+  }
+
   private VerdictWithEvidence judged() {
     ClusterView view = cluster.view();
     return new FailureDetector(view.sights(), 3, view.times(), view.now())
