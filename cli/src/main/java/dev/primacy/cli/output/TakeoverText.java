@@ -29,7 +29,9 @@ final class TakeoverText {
   static boolean isAssured(ClusterStatus cluster) {
     return cluster.hasWriteGap()
         && !cluster.hasCommitWait()
-        && cluster.getNodesList().stream().allMatch(node -> node.getTrouble().isEmpty())
+        && cluster.getNodesList().stream()
+            .filter(node -> node.getName().equals(cluster.getPrimary()))
+            .allMatch(node -> node.getTrouble().isEmpty())
         && cluster.getWarningsList().stream().noneMatch(TakeoverText::breaksApplications)
         && cluster.getNodesList().stream()
             .filter(node -> node.getName().equals(cluster.getWriteGap().getCandidate()))
