@@ -78,7 +78,7 @@ final class CheckCommand implements Callable<Integer> {
                 .orElseGet(this::check);
     text.lines(remote.style(), quiet).forEach(shell.out()::println);
     if (text.hasProblems() && !quiet) {
-      shell.say("problems were found; for details: primacy status");
+      shell.say("problems were found; for the state of each node: primacy status");
     }
     return text.hasProblems() ? Exit.FAILED.code() : Exit.DONE.code();
   }

@@ -17,7 +17,7 @@ final class CheckCommandTest extends CommandFixture {
   void failsIfThereIsAProblem() {
     assertThat(run("check")).isEqualTo(1);
     assertThat(out()).contains("problem  ").contains("ok       ");
-    assertThat(err()).contains("for details: primacy status");
+    assertThat(err()).contains("for the state of each node: primacy status");
   }
 
   @Test

@@ -25,8 +25,8 @@ final class EffectFailureMessage {
 
   private static String remedy(String reason) {
     return reason.contains("server certificate file") || reason.contains("private key file")
-        ? "; put this host's own certificate and key there, because a clone brings none; the agent"
-            + " then starts the server"
+        ? "; PostgreSQL must be able to read this host's own certificate and key there (a clone"
+            + " brings none); the agent then starts the server"
         : "";
   }
 

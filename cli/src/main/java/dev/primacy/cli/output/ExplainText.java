@@ -152,8 +152,10 @@ public final class ExplainText {
         "durability",
         choice.getRequired() == 0
             ? "at first, commits wait for no standby"
-            : "at first, commits wait for %d of (%s)"
-                .formatted(choice.getRequired(), String.join(" ", choice.getFollowersList())));
+            : choice.getFollowersCount() == 0
+                ? "at first, commits wait, because no standby could acknowledge them yet"
+                : "at first, commits wait for %d of (%s)"
+                    .formatted(choice.getRequired(), String.join(" ", choice.getFollowersList())));
   }
 
   private static String promise(Choice choice) {

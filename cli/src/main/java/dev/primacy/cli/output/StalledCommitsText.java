@@ -64,7 +64,18 @@ final class StalledCommitsText {
         "writes continue when enough standbys acknowledge them (%d needed)"
             .formatted(wait.getRequired());
     if (first.isEmpty()) {
-      return until;
+      return cluster.getNodesList().stream()
+          .filter(n -> wait.getMissingCount() == 0 && n.getState().equals(SILENT))
+          .findFirst()
+          .map(n ->
+              "%s; bring %s back, or remove 'acknowledge: false' if a standby has that tag"
+                  .formatted(until, n.getName()))
+          .orElse(until);
+    }
+    if (!state(cluster, first).equals(SILENT)
+        && cluster.getNodesList().stream()
+            .anyMatch(n -> n.getName().equals(cluster.getPrimary()) && !n.getTrouble().isEmpty())) {
+      return "%s; see first what %s reports below".formatted(until, cluster.getPrimary());
     }
     return state(cluster, first).equals(SILENT)
         ? "%s; start the agent on the host of %s: primacy agent".formatted(until, first)

@@ -106,7 +106,10 @@ final class TakeoverText {
     return switch (node.getTakeoverObstacle()) {
       case TAKEOVER_OBSTACLE_AGENT_SILENT ->
           "its agent is silent; start it on its host: primacy agent";
-      case TAKEOVER_OBSTACLE_BEING_REBUILT -> "its data is being replaced; wait until that is done";
+      case TAKEOVER_OBSTACLE_BEING_REBUILT ->
+          node.getTrouble().isEmpty()
+              ? "its data is being replaced; wait until that is done"
+              : "its rebuild is held up by the error that its agent reports";
       case TAKEOVER_OBSTACLE_SERVER_NOT_RUNNING ->
           "its PostgreSQL server %s; see its PostgreSQL log"
               .formatted(

@@ -146,7 +146,7 @@ public final class SwitchoverPreflight {
         cutOff.isEmpty(),
         cutOff.isEmpty()
             ? "no other node fails to connect to it"
-            : "%s cannot connect to its PostgreSQL: check firewall and address"
+            : "%s cannot connect to its PostgreSQL: if it runs, check firewall and address"
                 .formatted(cutOff.stream().map(NodeId::name).collect(joining(", "))),
         OperationProblem.of(Kind.TARGET_NOT_REACHED));
     boolean settled =

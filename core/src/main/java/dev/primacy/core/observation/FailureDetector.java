@@ -198,7 +198,13 @@ public final class FailureDetector {
 
   private Observation byAgent(NodeId node, NodeObservations sight, Seen seen) {
     long ago = sight.report().map(h -> now.millisSince(h.at())).orElse(0L);
-    String heldUpBy = sight.report().map(h -> h.report().facts().stopHeldUpBy()).orElse("");
+    // A clean stop always stands beside an exit, which already says this.
+    String heldUpBy =
+        sight
+            .report()
+            .filter(_ -> seen != Seen.CLEAN_STOP_REPORTED)
+            .map(h -> h.report().facts().stopHeldUpBy())
+            .orElse("");
     return new Observation("agent " + node, seen, ago, heldUpBy);
   }
 }
