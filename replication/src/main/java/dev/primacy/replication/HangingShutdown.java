@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings one shutdown to its end, whoever began it. Until then nobody can connect, so the node can
- * neither serve, nor take over, nor follow another primary.
+ * Brings one shutdown to its end, also one begun by hand. Until then nobody can connect, so the
+ * node can neither serve, nor take over, nor follow another primary.
  *
  * <p>A shutdown that makes progress is left alone. Otherwise the agent first ends the clients in
  * its way, which keeps the stop clean, and then the server. {@link ShutdownLimits} says when.

@@ -128,7 +128,7 @@ public record LocalFacts(
   }
 
   /**
-   * A shutdown of the server, whoever began it. The agent ends one that makes no progress.
+   * A shutdown of the server, also one begun by hand. The agent ends one that makes no progress.
    *
    * @param underWay false once the server has ended, or the agent has failed to end it
    * @param seconds how long it has taken
