@@ -20,7 +20,7 @@ it: ## everything, on real PostgreSQL
 	$(MVN) verify
 
 simulate: ## search seeds (SEEDS=20000), or replay one (SEED=42)
-	$(MVN) -q -pl simulation -am test -Dtest=SimulationTest $(ONE) \
+	$(MVN) -q -pl testing/simulation -am test -Dtest=SimulationTest $(ONE) \
 	  $(if $(SEED),-Dseed=$(SEED)) $(if $(SEEDS),-Dseeds=$(SEEDS))
 
 PARSERS = reports orders walRecords historyFiles connectionStrings configurationFiles certificates anyDamageIsFoundAndEveryRepairIsComplete

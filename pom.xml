@@ -16,26 +16,21 @@
 
   <modules>
     <module>core</module>
-    <module>tls</module>
+    <module>api</module>
+    <module>wire</module>
+    <module>client</module>
     <module>consensus</module>
     <module>postgres</module>
     <module>monitor</module>
     <module>fencing</module>
-    <module>replication</module>
-    <module>api</module>
-    <module>wire</module>
-    <module>metrics</module>
     <module>agent</module>
     <module>manager</module>
-    <module>client</module>
     <module>pooler</module>
-    <module>operatorclient</module>
-    <module>localcluster</module>
     <module>cli</module>
     <module>packages</module>
-    <module>simulation</module>
-    <module>acceptance</module>
-    <module>chaos</module>
+    <module>testing/simulation</module>
+    <module>testing/chaos</module>
+    <module>testing/acceptance</module>
   </modules>
 
   <properties>
@@ -192,6 +187,29 @@
       </dependency>
     </dependencies>
   </dependencyManagement>
+
+  <!-- Every module has these. -->
+  <dependencies>
+    <dependency>
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.assertj</groupId>
+      <artifactId>assertj-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
 
   <build>
     <finalName>${project.artifactId}</finalName>

@@ -17,7 +17,7 @@
     </dependency>
     <dependency>
       <groupId>dev.primacy</groupId>
-      <artifactId>primacy-tls</artifactId>
+      <artifactId>primacy-api</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>
@@ -32,11 +32,6 @@
     </dependency>
     <dependency>
       <groupId>dev.primacy</groupId>
-      <artifactId>primacy-replication</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>dev.primacy</groupId>
       <artifactId>primacy-client</artifactId>
       <version>${project.version}</version>
     </dependency>
@@ -47,12 +42,7 @@
     </dependency>
     <dependency>
       <groupId>dev.primacy</groupId>
-      <artifactId>primacy-metrics</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>dev.primacy</groupId>
-      <artifactId>primacy-api</artifactId>
+      <artifactId>primacy-monitor</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>
@@ -65,26 +55,77 @@
       <artifactId>slf4j-api</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.jspecify</groupId>
-      <artifactId>jspecify</artifactId>
+      <!-- The annotations on the JDBC driver's classes. Without them, javac prints warnings. -->
+      <groupId>org.checkerframework</groupId>
+      <artifactId>checker-qual</artifactId>
+      <scope>provided</scope>
     </dependency>
     <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.assertj</groupId>
-      <artifactId>assertj-core</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
+      <!-- Runs test classes in a JVM of an ordinary user, because PostgreSQL refuses to run as root. -->
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
+  <properties>
+    <newest.postgresql>/opt/newest-postgresql</newest.postgresql>
+    <newest.postgresql.missing>true</newest.postgresql.missing>
+  </properties>
+
+  <build>
+    <testResources>
+      <testResource>
+        <!-- A test runs the commands of this document. -->
+        <directory>../docs</directory>
+        <includes>
+          <include>backups.md</include>
+        </includes>
+      </testResource>
+    </testResources>
+    <plugins>
+      <plugin>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <!-- These tests mostly wait for PostgreSQL, and most other modules wait for them. -->
+          <forkCount>2</forkCount>
+        </configuration>
+        <executions>
+          <execution>
+            <id>contract tests on ${newest.postgresql}, if .ci/run installed it</id>
+            <goals>
+              <goal>integration-test</goal>
+              <goal>verify</goal>
+            </goals>
+            <configuration>
+              <skipITs>${newest.postgresql.missing}</skipITs>
+              <includes>
+                <include>**/*ContractIT.java</include>
+                <include>**/WholeRecordsIT.java</include>
+              </includes>
+              <environmentVariables>
+                <PRIMACY_POSTGRES_BIN>${newest.postgresql}/bin</PRIMACY_POSTGRES_BIN>
+              </environmentVariables>
+              <summaryFile>${project.build.directory}/failsafe-reports/newest-postgresql.xml</summaryFile>
+              <reportNameSuffix>newest-postgresql</reportNameSuffix>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+
   <profiles>
+    <profile>
+      <id>newest-postgresql</id>
+      <activation>
+        <file>
+          <exists>/opt/newest-postgresql/bin/postgres</exists>
+        </file>
+      </activation>
+      <properties>
+        <newest.postgresql.missing>false</newest.postgresql.missing>
+      </properties>
+    </profile>
     <profile>
       <!-- Builds without tests, such as the launcher's, have no test jars. -->
       <id>tests</id>
@@ -105,7 +146,7 @@
         <dependency>
           <!-- A strict parser for the text format of the metrics page. -->
           <groupId>dev.primacy</groupId>
-          <artifactId>primacy-metrics</artifactId>
+          <artifactId>primacy-monitor</artifactId>
           <version>${project.version}</version>
           <type>test-jar</type>
           <scope>test</scope>

@@ -14,11 +14,6 @@
   </properties>
   <dependencies>
     <dependency>
-      <groupId>dev.primacy</groupId>
-      <artifactId>primacy-tls</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
       <!-- The messages. -->
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
@@ -36,20 +31,6 @@
       <!-- google.rpc.Status and ErrorInfo, which carry the reason of a refusal. -->
       <groupId>com.google.api.grpc</groupId>
       <artifactId>proto-google-common-protos</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.jspecify</groupId>
-      <artifactId>jspecify</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.assertj</groupId>
-      <artifactId>assertj-core</artifactId>
-      <scope>test</scope>
     </dependency>
   </dependencies>
   <build>

@@ -22,7 +22,7 @@
     </dependency>
     <dependency>
       <groupId>dev.primacy</groupId>
-      <artifactId>primacy-tls</artifactId>
+      <artifactId>primacy-api</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>
@@ -37,22 +37,7 @@
     </dependency>
     <dependency>
       <groupId>dev.primacy</groupId>
-      <artifactId>primacy-api</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>dev.primacy</groupId>
       <artifactId>primacy-client</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>dev.primacy</groupId>
-      <artifactId>primacy-operatorclient</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>dev.primacy</groupId>
-      <artifactId>primacy-localcluster</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>
@@ -71,23 +56,9 @@
       <artifactId>snakeyaml-engine</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.jspecify</groupId>
-      <artifactId>jspecify</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.assertj</groupId>
-      <artifactId>assertj-core</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
-      <scope>test</scope>
+      <!-- The transport to the managers. -->
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty-shaded</artifactId>
     </dependency>
   </dependencies>
   <build>

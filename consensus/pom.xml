@@ -17,7 +17,7 @@
     </dependency>
     <dependency>
       <groupId>dev.primacy</groupId>
-      <artifactId>primacy-tls</artifactId>
+      <artifactId>primacy-wire</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>
@@ -51,25 +51,6 @@
       <artifactId>error_prone_annotations</artifactId>
       <version>${errorprone.version}</version>
       <scope>provided</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.jspecify</groupId>
-      <artifactId>jspecify</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.assertj</groupId>
-      <artifactId>assertj-core</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>

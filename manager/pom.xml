@@ -17,7 +17,7 @@
     </dependency>
     <dependency>
       <groupId>dev.primacy</groupId>
-      <artifactId>primacy-tls</artifactId>
+      <artifactId>primacy-api</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>
@@ -36,16 +36,6 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
-      <groupId>dev.primacy</groupId>
-      <artifactId>primacy-metrics</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>dev.primacy</groupId>
-      <artifactId>primacy-api</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
       <!-- The gRPC server, and the calls to other managers. Shaded, to avoid conflicts with other versions of Netty. -->
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty-shaded</artifactId>
@@ -58,25 +48,6 @@
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.jspecify</groupId>
-      <artifactId>jspecify</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.assertj</groupId>
-      <artifactId>assertj-core</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
-      <scope>test</scope>
     </dependency>
   </dependencies>
   <build>
@@ -113,7 +84,7 @@
         <dependency>
           <!-- A strict parser for the text format of the metrics page. -->
           <groupId>dev.primacy</groupId>
-          <artifactId>primacy-metrics</artifactId>
+          <artifactId>primacy-monitor</artifactId>
           <version>${project.version}</version>
           <type>test-jar</type>
           <scope>test</scope>

@@ -24,7 +24,7 @@ public final class ModuleArrows {
       List.of(
           module("core"),
           module("tls"),
-          module("consensus", "core", "tls").owning("log", "raft"),
+          module("consensus", "core", "tls", "api", "wire").owning("log", "raft"),
           module("postgres", "core"),
           module("monitor", "core", "postgres"),
           module("api", "tls"),

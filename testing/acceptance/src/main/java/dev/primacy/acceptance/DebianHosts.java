@@ -1,0 +1,267 @@
+package dev.primacy.acceptance;
+
+import com.github.dockerjava.api.model.Bind;
+import com.github.dockerjava.api.model.Capability;
+import com.github.dockerjava.api.model.ContainerNetwork;
+import com.github.dockerjava.api.model.HostConfig;
+import com.github.dockerjava.api.model.Network.Ipam;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.testcontainers.DockerClientFactory;
+import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.containers.Network;
+import org.testcontainers.containers.startupcheck.IsRunningStartupCheckStrategy;
+import org.testcontainers.images.ImagePullPolicy;
+import org.testcontainers.images.builder.Transferable;
+import org.testcontainers.utility.DockerImageName;
+
+/**
+ * Three Debian hosts with systemd and an SSH server, {@code pg1} to {@code pg3}, as containers. The
+ * programs {@code ssh}, {@code scp} and {@code sftp} in {@link #bin} know their addresses and their
+ * key.
+ */
+final class DebianHosts implements AutoCloseable {
+
+  static final List<String> NAMES = List.of("pg1", "pg2", "pg3");
+
+  /** If this directory exists, the hosts see it too. */
+  static final Path NEWEST_POSTGRESQL = Path.of("/opt/newest-postgresql");
+
+  private static final String IMAGE = "primacy-host:4";
+  private static final String SUBNET = "10.91.0.";
+  private static final String NETWORK = "primacy-acceptance";
+  // An aborted test leaves its containers and its network behind.
+  private static final String REMOVE_LEFTOVERS =
+      "docker ps --all --quiet --filter ancestor=%s | xargs -r docker rm --force; docker network rm %s"
+          .formatted(IMAGE, NETWORK);
+  private static final String KEY = "ssh.key";
+  private static final int OWNER_ONLY = 0600;
+  private static final ImagePullPolicy NEVER = image -> false;
+
+  private final Path directory;
+  private final Network network;
+  private final SortedMap<String, GenericContainer<?>> containers = new TreeMap<>();
+
+  DebianHosts(Path directory) throws IOException, InterruptedException {
+    this.directory = directory;
+    int _ = run(List.of("sh", "-c", REMOVE_LEFTOVERS));
+    this.network =
+        Network.builder()
+            .createNetworkCmdModifier(command ->
+                command
+                    .withName(NETWORK)
+                    .withInternal(true)
+                    .withIpam(new Ipam().withConfig(new Ipam.Config().withSubnet(SUBNET + "0/24"))))
+            .build();
+    String publicKey = makeKey();
+    StringBuilder names = new StringBuilder("127.0.0.1 localhost\n");
+    for (String name : NAMES) {
+      GenericContainer<?> host = container(name, publicKey);
+      host.start();
+      containers.put(name, host);
+      names.append(address(name)).append(' ').append(name).append('\n');
+    }
+    Files.writeString(addresses(), names);
+    writeSshPrograms();
+  }
+
+  /** Returns why there can be no hosts on this machine; empty if there can. */
+  static Optional<String> obstacle() throws IOException, InterruptedException {
+    if (!DockerClientFactory.instance().isDockerAvailable()) {
+      return Optional.of(
+          "no Docker engine runs; as root, on Debian: apt-get install docker.io debootstrap, and"
+              + " then start dockerd");
+    }
+    if (run(List.of("docker", "image", "inspect", IMAGE)) != 0
+        && run(List.of("src/host-image", IMAGE)) != 0) {
+      String why =
+          "the image of a host cannot be made; to see why: testing/acceptance/src/host-image " + IMAGE;
+      if ("root".equals(System.getProperty("user.name"))
+          && run(List.of("debootstrap", "--version")) == 0) {
+        throw new IOException(why);
+      }
+      return Optional.of(why);
+    }
+    return Optional.empty();
+  }
+
+  /** Returns whether systemd runs on all hosts. Some Docker engines do not allow it. */
+  boolean haveSystemd() throws IOException, InterruptedException {
+    for (String name : NAMES) {
+      List<String> running =
+          List.of("docker", "exec", id(name), "systemctl", "is-system-running", "--wait");
+      if (run(running) != 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static int run(List<String> command) throws IOException, InterruptedException {
+    List<String> limited = new ArrayList<>(List.of("timeout", "600"));
+    limited.addAll(command);
+    return new ProcessBuilder(limited)
+        .redirectErrorStream(true)
+        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+        .start()
+        .waitFor();
+  }
+
+  private String makeKey() throws IOException, InterruptedException {
+    Path key = directory.resolve(KEY);
+    if (run(List.of("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key.toString())) != 0) {
+      throw new IOException("ssh-keygen failed; on Debian: apt-get install openssh-client");
+    }
+    return Files.readString(directory.resolve(KEY + ".pub"));
+  }
+
+  private void writeSshPrograms() throws IOException {
+    StringBuilder config = new StringBuilder();
+    for (String name : NAMES) {
+      config.append("Host %s\n  HostName %s\n".formatted(name, address(name)));
+    }
+    // Each test makes the hosts again, with the same names.
+    config.append(
+        """
+        Host *
+          User root
+          IdentityFile %s
+          StrictHostKeyChecking no
+          UserKnownHostsFile /dev/null
+          KexAlgorithms curve25519-sha256
+          Ciphers aes128-gcm@openssh.com
+          LogLevel ERROR
+        """
+            .formatted(directory.resolve(KEY)));
+    Path file = Files.writeString(directory.resolve("ssh.config"), config);
+    Files.createDirectories(bin());
+    for (String name : List.of("ssh", "scp", "sftp")) {
+      String text = "#!/bin/sh%nexec /usr/bin/%s -F '%s' \"$@\"%n".formatted(name, file);
+      Path program = Files.writeString(bin().resolve(name), text);
+      Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
+    }
+  }
+
+  private GenericContainer<?> container(String name, String key) {
+    return new GenericContainer<>(DockerImageName.parse(IMAGE))
+        .withImagePullPolicy(NEVER)
+        .withNetwork(network)
+        .withNetworkAliases(name)
+        .withCopyToContainer(Transferable.of(key, OWNER_ONLY), "/root/.ssh/authorized_keys")
+        // Otherwise each installation of the package takes a minute for its start-up caches.
+        .withCopyToContainer(Transferable.of("PRIMACY_CACHE=off\n"), "/etc/environment")
+        // The daemons live for a minute only, too short for early compilation to pay. Huge pages
+        // save CPU time in a virtual machine.
+        .withCopyToContainer(
+            Transferable.of(
+                """
+                [Manager]
+                DefaultEnvironment="_JAVA_OPTIONS=-XX:CompileThresholdScaling=1 -XX:+UseTransparentHugePages"
+                """),
+            "/etc/systemd/system.conf")
+        .withTmpFs(Map.of("/run", "rw", "/run/lock", "rw", "/tmp", "rw"))
+        .withStartupCheckStrategy(
+            new IsRunningStartupCheckStrategy().withTimeout(Duration.ofMinutes(1)))
+        .withCreateContainerCmdModifier(command -> {
+          HostConfig config = Optional.ofNullable(command.getHostConfig()).orElseThrow();
+          // What systemd needs as the first process, and the virtual IP address.
+          config
+              .withCapAdd(Capability.SYS_ADMIN, Capability.NET_ADMIN)
+              // The name of a lost host is passed on to this address, where no server answers.
+              .withDns("127.0.0.1")
+              .withSecurityOpts(List.of("seccomp=unconfined"))
+              .withBinds(
+                  Stream.of(Path.of("/sys/fs/cgroup"), NEWEST_POSTGRESQL)
+                      .filter(Files::exists)
+                      .map(path -> Bind.parse(path + ":" + path + ":ro"))
+                      .toList());
+          command.withHostName(name).withIpv4Address(address(name));
+        });
+  }
+
+  /** The directory with {@code ssh}, {@code scp} and {@code sftp}. */
+  Path bin() {
+    return directory.resolve("bin");
+  }
+
+  /** The file with the addresses of the hosts, in the format of {@code /etc/hosts}. */
+  Path addresses() {
+    return directory.resolve("hosts");
+  }
+
+  static String address(String name) {
+    return SUBNET + (10 + Integer.parseInt(name.substring(2)));
+  }
+
+  /** Ends all processes of a host at once, as if its power had failed. */
+  void kill(String name) {
+    var _ = DockerClientFactory.instance().client().killContainerCmd(id(name)).exec();
+  }
+
+  void start(String name) {
+    var _ = DockerClientFactory.instance().client().startContainerCmd(id(name)).exec();
+  }
+
+  /** Shuts a host down in the usual way, and starts it again. */
+  void reboot(String name) throws IOException, InterruptedException {
+    int _ = run(List.of(bin().resolve("ssh").toString(), name, "systemctl", "poweroff"));
+    if (run(List.of("docker", "wait", id(name))) != 0) {
+      throw new IOException(name + " does not shut down");
+    }
+    start(name);
+  }
+
+  /** Freezes all processes of a host, until {@link #resume}. */
+  void freeze(String name) {
+    var _ = DockerClientFactory.instance().client().pauseContainerCmd(id(name)).exec();
+  }
+
+  void resume(String name) {
+    var _ = DockerClientFactory.instance().client().unpauseContainerCmd(id(name)).exec();
+  }
+
+  /** Takes a host off the network, until {@link #plugIn}. */
+  void unplug(String name) {
+    var _ =
+        DockerClientFactory.instance()
+            .client()
+            .disconnectFromNetworkCmd()
+            .withNetworkId(network.getId())
+            .withContainerId(id(name))
+            .exec();
+  }
+
+  void plugIn(String name) {
+    var _ =
+        DockerClientFactory.instance()
+            .client()
+            .connectToNetworkCmd()
+            .withNetworkId(network.getId())
+            .withContainerId(id(name))
+            .withContainerNetwork(
+                new ContainerNetwork()
+                    .withAliases(name)
+                    .withIpamConfig(new ContainerNetwork.Ipam().withIpv4Address(address(name))))
+            .exec();
+  }
+
+  private String id(String name) {
+    return Optional.ofNullable(containers.get(name)).orElseThrow().getContainerId();
+  }
+
+  @Override
+  public void close() {
+    containers.values().forEach(GenericContainer::stop);
+    network.close();
+  }
+}

@@ -1,0 +1,151 @@
+package dev.primacy.acceptance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.cluster.Address;
+import dev.primacy.localcluster.AcknowledgedWriter;
+import dev.primacy.operatorclient.ConnectionString;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Gives a test three fresh hosts, and a directory for an operator's commands. It looks like the
+ * source tree after the package was built.
+ */
+abstract class OnFreshHosts {
+
+  static final Duration PATIENCE = Duration.ofMinutes(3);
+
+  private static final Pattern COMMANDS = Pattern.compile("(?s)\n```sh\n(.*?)```");
+  private static final Pattern PRIMARY = Pattern.compile("(pg[0-9]) is primary, and commits work");
+  private static final Duration PAUSE = Duration.ofMillis(25);
+  private static final int SOME_ROWS = 100;
+
+  @TempDir static Path directory;
+  static Optional<DebianHosts> hosts = Optional.empty();
+
+  @BeforeAll
+  static void createHosts() throws IOException, InterruptedException {
+    DebianHosts.obstacle().ifPresent(OnFreshHosts::skip);
+    hosts = Optional.of(new DebianHosts(directory));
+    if (!hosts.orElseThrow().haveSystemd()) {
+      skip("systemd does not run in containers of this engine");
+    }
+    Path target = Files.createDirectories(directory.resolve("packages/target"));
+    for (String name : List.of("primacy", "primacy.deb")) {
+      Files.createSymbolicLink(
+          target.resolve(name), Path.of("../../packages/target", name).toRealPath());
+    }
+  }
+
+  /** {@code .ci/run} installs an engine, so it must not pass without these tests. */
+  private static void skip(String reason) {
+    assertThat(System.getenv("CI")).withFailMessage(reason).isNull();
+    Assumptions.abort(reason);
+  }
+
+  @AfterAll
+  static void removeHosts() {
+    hosts.ifPresent(DebianHosts::close);
+    hosts = Optional.empty();
+  }
+
+  /** Returns the commands of a page, block by block. The first block builds the package. */
+  static List<String> commands(Path page) throws IOException {
+    return COMMANDS.matcher(Files.readString(page)).results().map(m -> m.group(1)).toList();
+  }
+
+  /** Runs an operator's commands, and returns their output. */
+  static String shell(String commands) throws IOException, InterruptedException {
+    ProcessBuilder builder =
+        new ProcessBuilder("timeout", "1200", "bash", "-e", "-c", commands)
+            .directory(directory.toFile())
+            .redirectErrorStream(true);
+    DebianHosts all = hosts.orElseThrow();
+    builder
+        .environment()
+        .merge(
+            "PATH",
+            all.bin() + ":" + directory.resolve("packages/target/primacy"),
+            (old, own) -> own + ":" + old);
+    builder.environment().put("PRIMACY_JAVA_OPTS", "-Djdk.net.hosts.file=" + all.addresses());
+    builder.environment().put("PRIMACY_CERTIFICATES", directory.resolve("primacy-tls").toString());
+    builder.environment().put("PRIMACY_MANAGERS", "pg1:7400,pg2:7400,pg3:7400");
+    // Commands start from their cache, as on an operator's machine.
+    builder.environment().remove("PRIMACY_CACHE");
+    builder.environment().put("XDG_CACHE_HOME", Path.of("target").toAbsolutePath().toString());
+    // Ansible's default without compression, and with less polling: all hosts share these cores.
+    builder.environment().put("ANSIBLE_SSH_ARGS", "-o ControlMaster=auto -o ControlPersist=60s");
+    builder.environment().put("ANSIBLE_PYTHON_INTERPRETER", "/usr/bin/python3");
+    Files.writeString(
+        directory.resolve("ansible.cfg"), "[defaults]\ninternal_poll_interval = 0.02\n");
+    builder.environment().put("ANSIBLE_HOME", directory.resolve("ansible.home").toString());
+    long begun = System.nanoTime();
+    Process process = builder.start();
+    process.getOutputStream().close();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as(output).isZero();
+    long seconds = Duration.ofNanos(System.nanoTime() - begun).toSeconds();
+    if (seconds >= 5) {
+      System.out.printf("took %d s: %s%n", seconds, commands.strip().lines().toList().getLast());
+    }
+    return output;
+  }
+
+  /** Waits until no problem is left, and returns the name of the primary. */
+  static String awaitSteady() throws IOException, InterruptedException {
+    String said = shell("primacy check --wait " + PATIENCE.toSeconds());
+    Matcher primary = PRIMARY.matcher(said);
+    assertThat(primary.find()).as(said).isTrue();
+    return primary.group(1);
+  }
+
+  /** Creates the database of an application. */
+  static ConnectionString createDatabase(String primary) throws IOException, InterruptedException {
+    shell(
+        """
+        ssh root@%s 'sudo -u postgres psql -h /run/postgresql -c "create role app login password '"'secret'"'" \
+          -c "create database app owner app"'
+        """
+            .formatted(primary));
+    List<Address> addresses =
+        DebianHosts.NAMES.stream()
+            .map(name -> new Address(DebianHosts.address(name), 5432))
+            .toList();
+    return new ConnectionString(addresses, "app", "app", "secret");
+  }
+
+  /** Writes from now on, as an application does. */
+  static AcknowledgedWriter startWriter(ConnectionString database) throws SQLException {
+    return writing(AcknowledgedWriter.start(database, PAUSE));
+  }
+
+  /** The same, for where no call may fail. Three hosts on one machine may stall for a second. */
+  static AcknowledgedWriter startPatientWriter(ConnectionString database) throws SQLException {
+    return writing(AcknowledgedWriter.start(database, PAUSE, Duration.ofSeconds(5)));
+  }
+
+  private static AcknowledgedWriter writing(AcknowledgedWriter writer) {
+    assertThat(writer.awaitMore(SOME_ROWS, PATIENCE)).isTrue();
+    return writer;
+  }
+
+  /** Fails if the cluster has lost an acknowledged row. */
+  static void assertNothingLost(AcknowledgedWriter writer) throws SQLException {
+    AcknowledgedWriter.Comparison rows = writer.compare();
+    System.out.println(rows.acknowledged() + " rows acknowledged, lost " + rows.lost());
+    assertThat(rows.lost()).isEmpty();
+  }
+}

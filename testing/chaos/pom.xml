@@ -1,0 +1,135 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>dev.primacy</groupId>
+    <artifactId>primacy</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>primacy-chaos</artifactId>
+  <name>Primacy chaos</name>
+  <description>Runs the real processes, injects faults, checks every acknowledged write, and measures failovers.</description>
+  <dependencies>
+    <dependency>
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-client</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-cli</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <!-- The pool of most Java applications, for the benchmark and the tests of the data source. -->
+      <groupId>com.zaxxer</groupId>
+      <artifactId>HikariCP</artifactId>
+      <version>${hikaricp.version}</version>
+    </dependency>
+    <dependency>
+      <!-- The compiler needs the annotations of the driver's classes. -->
+      <groupId>org.checkerframework</groupId>
+      <artifactId>checker-qual</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <!-- The benchmark's own command line. -->
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.tngtech.archunit</groupId>
+      <artifactId>archunit</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <!-- What the launcher runs. -->
+        <artifactId>maven-dependency-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <!-- One JVM for each class, because some tests enter another network namespace and cannot leave it. -->
+          <reuseForks>false</reuseForks>
+          <systemPropertyVariables>
+            <primacy.launcher>${project.basedir}/../../primacy</primacy.launcher>
+            <primacy.program>${project.basedir}/../../cli/target</primacy.program>
+          </systemPropertyVariables>
+          <environmentVariables>
+            <!-- Managers and agents use start-up caches, as in production. -->
+            <PRIMACY_CACHE>on</PRIMACY_CACHE>
+            <!-- They live for a minute only. Compiling code before it is needed would take a quarter of their CPU time. -->
+            <PRIMACY_JAVA_OPTS>${huge.pages} -XX:CompileThresholdScaling=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining</PRIMACY_JAVA_OPTS>
+          </environmentVariables>
+        </configuration>
+        <executions>
+          <execution>
+            <id>default</id>
+            <configuration>
+              <excludedGroups>shared-cluster,shared-hosts</excludedGroups>
+            </configuration>
+          </execution>
+          <execution>
+            <id>tests that share one cluster</id>
+            <goals>
+              <goal>integration-test</goal>
+              <goal>verify</goal>
+            </goals>
+            <configuration>
+              <groups>shared-cluster</groups>
+              <reuseForks>true</reuseForks>
+              <runOrder>alphabetical</runOrder>
+              <summaryFile>${project.build.directory}/failsafe-reports/shared-cluster.xml</summaryFile>
+            </configuration>
+          </execution>
+          <execution>
+            <id>tests that share one cluster on hosts</id>
+            <goals>
+              <goal>integration-test</goal>
+              <goal>verify</goal>
+            </goals>
+            <configuration>
+              <groups>shared-hosts</groups>
+              <reuseForks>true</reuseForks>
+              <runOrder>alphabetical</runOrder>
+              <summaryFile>${project.build.directory}/failsafe-reports/shared-hosts.xml</summaryFile>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+  <profiles>
+    <profile>
+      <!-- Builds without tests, such as the launcher's, have no test jars. -->
+      <id>tests</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <!-- Tests of the dependencies between modules. This module sees nearly all of them. -->
+          <groupId>dev.primacy</groupId>
+          <artifactId>primacy-core</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <!-- A strict parser for the text format of the metrics page. -->
+          <groupId>dev.primacy</groupId>
+          <artifactId>primacy-monitor</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
+</project>

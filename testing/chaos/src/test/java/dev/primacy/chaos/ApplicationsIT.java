@@ -1,0 +1,334 @@
+package dev.primacy.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.primacy.core.cluster.Address;
+import dev.primacy.core.cluster.NodeId;
+import dev.primacy.localcluster.FrozenProcesses;
+import dev.primacy.localcluster.LocalCluster;
+import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
+import dev.primacy.localcluster.ProgramRunner;
+import dev.primacy.operatorclient.ConnectionString;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Load balancers, drivers, browsers and Prometheus use a cluster as docs/applications.md says. */
+@Tag(RealCluster.SHARING_HOSTS)
+class ApplicationsIT {
+
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;
+
+  private static final Path ALERTS = Path.of("../../docs/alerts.yml");
+
+  // Debian's packages for gRPC and SQLAlchemy belong to this one.
+  private static final String PYTHON = "/usr/bin/python3";
+
+  private final LocalCluster cluster = CLUSTER.cluster();
+  private final Path directory = cluster.plan().directory();
+
+  @BeforeEach
+  void awaitHealth() {
+    cluster.awaitManagers(RealCluster.WELL_AGAIN);
+    var _ = CLUSTER.awaitSteady();
+  }
+
+  /** The old primary still answers HAProxy and clients, but reaches no other host. */
+  @Test
+  void haProxyLeavesAPrimaryThatDoesNotKnowOfItsSuccessor() throws Exception {
+    PlannedNode old = cluster.plan().node(cluster.primary());
+    try (OtherProgram _ = haProxy("1s")) {
+      awaitProxyLeadsTo(old.id());
+      for (String method : List.of("GET", "HEAD", "OPTIONS")) {
+        assertThat(WebAnswer.to(method, old.http() + "/primary", "").status()).isEqualTo(200);
+        assertThat(WebAnswer.to(method, old.http() + "/replica", "").status()).isEqualTo(503);
+      }
+      String standby =
+          cluster.plan().node(CLUSTER.ground().standby(_ -> true)).http() + "/sync?lag=16MB";
+      await()
+          .atMost(RealCluster.SOON)
+          .until(() -> WebAnswer.to("GET", standby, "").status() == 200);
+
+      ClusterUnderTest.Cure cure =
+          CLUSTER.ground().partition(old.id(), HostNetworkNamespaces.Direction.OTHER_HOSTS);
+      try {
+        NodeId next = awaitSuccessor(old.id());
+        assertThat(WebAnswer.to("GET", old.http() + "/primary", ""))
+            .isEqualTo(new WebAnswer(503, "{\"state\": \"primary\"}\n"));
+        awaitProxyLeadsTo(next);
+      } finally {
+        cure.apply();
+      }
+    }
+  }
+
+  @Test
+  void aPrimaryPassesItsCheckWithoutManagersOrWithoutStandbys() throws Exception {
+    NodeId primary = cluster.primary();
+    String check = cluster.plan().node(primary).http() + "/primary";
+    assertPassesWhile(
+        check,
+        cluster.plan().nodes().stream()
+            .map(PlannedNode::id)
+            .filter(n -> !n.equals(primary))
+            .map(cluster::freezeServer)
+            .toList());
+    awaitHealth();
+    assertPassesWhile(
+        check, cluster.plan().managers().stream().map(m -> cluster.freezeManager(m.id())).toList());
+  }
+
+  private static void assertPassesWhile(String check, List<FrozenProcesses> frozen)
+      throws Exception {
+    try {
+      assertThat(WebAnswer.to("GET", check, "").status()).isEqualTo(200);
+    } finally {
+      frozen.forEach(FrozenProcesses::close);
+    }
+  }
+
+  @Test
+  void haProxyChecksAllServersAtItsStart() throws IOException {
+    try (OtherProgram _ = haProxy("1h")) {
+      awaitProxyLeadsTo(cluster.primary());
+    }
+  }
+
+  @Test
+  void theAdapterSwitchesHaProxyWithoutAHealthCheckAndReportsItsEnd() throws IOException {
+    try (OtherProgram proxy = haProxy("1h");
+        Run.Started adapter =
+            Run.start(
+                cluster,
+                "pooler",
+                "haproxy",
+                "demo",
+                "--backend",
+                "primary",
+                "--socket",
+                directory + "/primacy.sock")) {
+      await()
+          .atMost(RealCluster.SOON)
+          .untilAsserted(
+              () -> assertThat(adapter.saidOnError()).anyMatch(line -> line.contains("leads to")));
+      NodeId old = cluster.primary();
+      var _ = cluster.server(old).kill();
+      awaitProxyLeadsTo(awaitSuccessor(old));
+
+      proxy.process().destroyForcibly();
+      await()
+          .atMost(RealCluster.SOON)
+          .untilAsserted(() ->
+              assertThat(Run.of(cluster, "check").out())
+                  .anyMatch(
+                      line -> line.matches("problem.*HAProxy on .*primacy.sock\\) may not.*")));
+    }
+  }
+
+  @Test
+  void thePageShowsAFailoverWhileItHappens() throws Exception {
+    try (OtherProgram driver = OtherProgram.start(cluster, "chromedriver")) {
+      Browser browser = Browser.on(driver);
+      browser.open("http://" + cluster.plan().managers().getFirst().http());
+      browser.awaitText(cluster.primary() + " is primary", "No problem found");
+      NodeId old = cluster.primary();
+      // Without the standbys' agents, the failover cannot end.
+      List<FrozenProcesses> agents =
+          cluster.plan().nodes().stream()
+              .map(PlannedNode::id)
+              .filter(n -> !n.equals(old))
+              .map(cluster::freezeAgent)
+              .toList();
+      try {
+        var _ = cluster.server(old).kill();
+        browser.awaitText("failover, under way", "silent");
+      } finally {
+        agents.forEach(FrozenProcesses::close);
+      }
+      awaitHealth();
+      browser.awaitText("Epoch %d: failover, confirmed".formatted(CLUSTER.epoch()), "first commit");
+      assertThat(browser.evaluate("document.documentElement.scrollWidth")).isEqualTo("360");
+      browser.savePicture(Path.of("target/page.png"));
+    }
+  }
+
+  @Test
+  void driversAndScriptsFindTheNewPrimary() throws Exception {
+    assumeTrue(
+        ProgramRunner.run(
+                    List.of(PYTHON, "-c", "import grpc, google.protobuf, sqlalchemy, psycopg2"),
+                    "",
+                    RealCluster.SOON)
+                .isGood()
+            && ProgramRunner.find("protoc").isPresent(),
+        "apt-get install protobuf-compiler python3-protobuf python3-grpcio python3-sqlalchemy python3-psycopg2");
+    ProgramRunner.require(
+        List.of(
+            "protoc",
+            "-I" + Path.of("../../api/src/main/proto").toRealPath(),
+            "--python_out=" + directory,
+            "primacy/v1/topology.proto",
+            "primacy/v1/domain.proto"),
+        "");
+    Files.copy(Path.of("../../docs/examples/watch_topology.py"), directory.resolve("watch.py"));
+    ConnectionString before = cluster.connectionString();
+    String jdbc = Run.of(cluster, "dsn", "--for", "jdbc", "--database", "app").out().getFirst();
+    try (OtherProgram python =
+            OtherProgram.start(
+                cluster,
+                PYTHON,
+                "watch.py",
+                "demo",
+                cluster.plan().managerAddresses().getFirst().toString());
+        Run.Started shell = Run.start(cluster, "topology", "--watch", "--output", "json")) {
+      python.awaitOutput("epoch");
+      NodeId old = cluster.primary();
+      cluster.switchover(CLUSTER.ground().standby(_ -> true));
+      Address next = cluster.plan().node(awaitSuccessor(old)).postgres();
+      awaitHealth();
+
+      python.awaitOutput(next.toString());
+      await()
+          .atMost(RealCluster.SOON)
+          .untilAsserted(() ->
+              assertThat(shell.said())
+                  .anyMatch(line -> line.matches("\\{.*" + next + "\",\"certain\": true.*}")));
+      assertThat(server(jdbc)).isEqualTo(next.host());
+      assertThat(
+              OtherProgram.start(cluster, "psql", before.uri(), "-c", "select inet_server_addr()")
+                  .awaitSuccess())
+          .contains(next.host());
+      String script =
+          "import sqlalchemy as s, sys; print(s.create_engine(sys.argv[1]).connect().scalar(s.text('select inet_server_addr()')))";
+      assertThat(
+              OtherProgram.start(cluster, PYTHON, "-c", script, before.sqlAlchemy()).awaitSuccess())
+          .contains(next.host());
+    }
+  }
+
+  @Test
+  void prometheusAnswersEachQueryOfTheBoardAndEvaluatesEachAlert() throws IOException {
+    copyToCluster(ALERTS);
+    Files.writeString(
+        directory.resolve("prometheus.yml"),
+        """
+        global: {scrape_interval: 2s, evaluation_interval: 2s}
+        rule_files: [alerts.yml]
+        scrape_configs: [{job_name: primacy, static_configs: [{targets: %s}]}]
+        """
+            .formatted(
+                Stream.concat(
+                        cluster.plan().managers().stream().map(m -> m.http()),
+                        cluster.plan().nodes().stream().map(PlannedNode::http))
+                    .map(a -> "'" + a + "'")
+                    .toList()));
+    List<String> queries =
+        Pattern.compile("\"expr\": \"(.*?)\", ")
+            .matcher(Files.readString(Path.of("../../docs/grafana.json")))
+            .results()
+            .map(query -> query.group(1).replace("\\", "").replace("$cluster", "demo"))
+            .toList();
+    assertThat(queries).isNotEmpty();
+    try (OtherProgram prometheus =
+        OtherProgram.start(
+            cluster,
+            "prometheus",
+            "--config.file=prometheus.yml",
+            "--storage.tsdb.path=samples",
+            "--web.listen-address=127.0.0.1:9090")) {
+      prometheus.awaitOutput("ready to receive");
+      for (String query : queries) {
+        await()
+            .atMost(RealCluster.SOON)
+            .untilAsserted(() ->
+                assertThat(
+                        askPrometheus(
+                            "query?query=" + URLEncoder.encode(query, StandardCharsets.UTF_8)))
+                    .as(query)
+                    .contains("\"value\""));
+      }
+      await()
+          .atMost(RealCluster.SOON)
+          .untilAsserted(() ->
+              assertThat(askPrometheus("rules"))
+                  .contains("\"health\":\"ok\"")
+                  .doesNotContainPattern("\"health\":\"(err|unknown)"));
+    }
+  }
+
+  @Test
+  void theAlertsForPoolersFireOnlyForALostOrBrokenOne() throws IOException {
+    copyToCluster(ALERTS);
+    copyToCluster(Path.of("src/test/resources/alerts-test.yml"));
+    try (OtherProgram promtool =
+        OtherProgram.start(cluster, "promtool", "test", "rules", "alerts-test.yml")) {
+      assertThat(promtool.awaitSuccess()).contains("SUCCESS");
+    }
+  }
+
+  private void copyToCluster(Path file) throws IOException {
+    Files.write(directory.resolve(file.getFileName()), Files.readAllBytes(file));
+  }
+
+  private static String askPrometheus(String path) throws IOException, InterruptedException {
+    return WebAnswer.to("GET", "127.0.0.1:9090/api/v1/" + path, "").body();
+  }
+
+  /** This test has a network of its own, so the documented ports are free. */
+  private OtherProgram haProxy(String interval) throws IOException {
+    String text =
+        OtherProgram.documented("haproxy")
+            .replace("inter 3s", "inter " + interval)
+            .replace("/run/haproxy", directory.toString())
+            .replace("user postgres", "");
+    for (PlannedNode node : cluster.plan().nodes()) {
+      text =
+          text.replace(
+              "pg%d:5432 check port 8008".formatted(cluster.host(node.id()) + 1),
+              node.postgres() + " check port " + node.http().port());
+    }
+    Files.writeString(directory.resolve("haproxy.cfg"), text);
+    return OtherProgram.start(cluster, "haproxy", "-n", "100", "-f", "haproxy.cfg");
+  }
+
+  private NodeId awaitSuccessor(NodeId old) {
+    return await().atMost(RealCluster.SOON).until(cluster::primary, now -> !now.equals(old));
+  }
+
+  /** HAProxy takes its servers in turn, so three connections show all that it uses. */
+  private void awaitProxyLeadsTo(NodeId node) {
+    String url = "jdbc:postgresql://127.0.0.1:5000/app?loginTimeout=5";
+    await()
+        .atMost(RealCluster.SOON)
+        .ignoreExceptionsInstanceOf(SQLException.class)
+        .untilAsserted(() ->
+            assertThat(List.of(server(url), server(url), server(url)))
+                .containsOnly(cluster.plan().node(node).postgres().host()));
+  }
+
+  private String server(String url) throws SQLException {
+    try (Connection client =
+            DriverManager.getConnection(url, "app", cluster.connectionString().password());
+        Statement statement = client.createStatement();
+        ResultSet row = statement.executeQuery("select host(inet_server_addr())")) {
+      row.next();
+      return row.getString(1);
+    }
+  }
+}

@@ -1,0 +1,79 @@
+package dev.primacy.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.primacy.localcluster.LocalCluster;
+import dev.primacy.localcluster.ProgramRunner;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** A program beside the cluster under test, such as PgBouncer. Its output goes to a file. */
+record OtherProgram(Process process, Path log) implements AutoCloseable {
+
+  /**
+   * Starts it as the cluster's user, in the cluster's directory. Skips the test if it is missing.
+   */
+  static OtherProgram start(LocalCluster cluster, String name, String... arguments)
+      throws IOException {
+    Optional<Path> program = ProgramRunner.find(name);
+    assumeTrue(program.isPresent(), name + " is not installed; .ci/run lists the packages");
+    List<String> command = new ArrayList<>(List.of(program.orElseThrow().toString()));
+    command.addAll(List.of(arguments));
+    Path directory = cluster.plan().directory();
+    Path log = Files.createTempFile(directory, Path.of(name).getFileName() + "-", ".log");
+    ProcessBuilder builder =
+        new ProcessBuilder(cluster.plan().user().run(command))
+            .directory(directory.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile());
+    builder.environment().put("HOME", directory.toString());
+    builder.environment().put("PGPASSWORD", cluster.connectionString().password());
+    return new OtherProgram(builder.start(), log);
+  }
+
+  static int freePort() throws IOException {
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      return socket.getLocalPort();
+    }
+  }
+
+  /** Returns the first example in this language from docs/applications.md. */
+  static String documented(String language) throws IOException {
+    return Pattern.compile("(?s)```" + language + "\n(.*?)```")
+        .matcher(Files.readString(Path.of("../../docs/applications.md")))
+        .results()
+        .findFirst()
+        .orElseThrow()
+        .group(1);
+  }
+
+  String output() throws IOException {
+    return Files.readString(log);
+  }
+
+  void awaitOutput(String text) {
+    await().atMost(RealCluster.SOON).untilAsserted(() -> assertThat(output()).contains(text));
+  }
+
+  /** Waits until it has ended successfully, and returns its output. */
+  String awaitSuccess() throws IOException {
+    await().atMost(RealCluster.SOON).until(() -> !process.isAlive());
+    assertThat(process.exitValue()).as(output()).isZero();
+    return output();
+  }
+
+  @Override
+  public void close() {
+    process.descendants().forEach(ProcessHandle::destroyForcibly);
+    process.destroyForcibly().onExit().join();
+  }
+}

@@ -1,0 +1,58 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>dev.primacy</groupId>
+    <artifactId>primacy</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>primacy-simulation</artifactId>
+  <name>Primacy simulation</name>
+  <description>Runs the production core in a simulated world, and searches for runs that break an invariant.</description>
+  <properties>
+    <!-- A search runs long enough for all tiers of the JVM. With nice 19, it uses the time in which the tests of other modules wait. -->
+    <test.jvm>-Xmn64m -XX:-PrintWarnings -XX:ThreadPriorityPolicy=1 -XX:JavaPriority5_To_OSPriority=19 -XX:CompilerThreadPriority=19 -XX:VMThreadPriority=19</test.jvm>
+  </properties>
+  <dependencies>
+    <dependency>
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-core</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <!-- The contract test that the real server passes too, and the builders for scripted schedules. -->
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-core</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+  <profiles>
+    <profile>
+      <id>whole-build</id>
+      <activation>
+        <property>
+          <name>env.CI</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <!-- Not used. It lets the modules go first that others wait for. The search then runs beside the failover tests. -->
+          <groupId>dev.primacy</groupId>
+          <artifactId>primacy-manager</artifactId>
+          <version>${project.version}</version>
+          <type>pom</type>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
+</project>
