@@ -76,7 +76,7 @@
     <testResources>
       <testResource>
         <!-- A test runs the commands of this document. -->
-        <directory>../docs</directory>
+        <directory>../docs/guides</directory>
         <includes>
           <include>backups.md</include>
         </includes>

@@ -1,6 +1,6 @@
 """Prints the primary of a cluster whenever it changes: watch_topology.py CLUSTER MANAGER...
 
-docs/applications.md says how to generate the package primacy.v1.
+docs/guides/applications.md says how to generate the package primacy.v1.
 """
 import itertools
 import os

@@ -1,7 +1,7 @@
-# The configuration of this host: /usr/share/primacy/docs/configuration.md
+# The configuration of this host: /usr/share/primacy/docs/reference/configuration.md
 # Copy this file to /etc/primacy/primacy.yaml, and change what differs on your hosts.
 
-# The certificates of this host: /usr/share/primacy/docs/security.md
+# The certificates of this host: /usr/share/primacy/docs/guides/security.md
 tls: /etc/primacy/tls
 
 # A manager runs on each of three hosts. Each host has its own id here; the peers are the same.

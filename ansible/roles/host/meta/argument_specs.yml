@@ -40,7 +40,7 @@ argument_specs:
         type: dict
         default: {}
       primacy_postgres:
-        description: Any other keys of `agent.postgres` in docs/configuration.md, such as wal_dir.
+        description: Any other keys of `agent.postgres` in docs/reference/configuration.md, such as wal_dir.
         type: dict
         default: {}
       primacy_certificates:

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 
 /**
  * Answers the health checks that load balancers know from Patroni, with Patroni's meaning
- * (docs/applications.md).
+ * (docs/guides/applications.md).
  *
  * @param standing what the managers say about this node; empty while they are silent
  * @param isCurrent whether the primary of an epoch was not replaced; this may take a moment

@@ -161,7 +161,7 @@ class TlsFilesTest {
   void theDocumentedCommandsOfOpensslMakeAUsableCertificate(@TempDir Path own) throws Exception {
     Assumptions.assumeTrue(
         Files.isExecutable(Path.of("/usr/bin/openssl")), "openssl is missing: apt install openssl");
-    String page = Files.readString(Path.of("../docs/security.md"));
+    String page = Files.readString(Path.of("../docs/guides/security.md"));
     int begin = page.indexOf("umask", page.indexOf("With `openssl`"));
     String commands = page.substring(begin, page.indexOf("```", begin));
     assertThat(new ProcessBuilder("sh", "-ec", commands).directory(own.toFile()).start().waitFor())

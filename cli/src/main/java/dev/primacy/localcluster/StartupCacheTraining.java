@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  * Runs a failover and a switchover in a small local cluster, to create the JVM's start-up caches.
  * One manager and one agent save the classes that they loaded and linked in a cache beside the
  * jars. With these caches, the first failover of processes that start later takes about half the
- * time (docs/decisions/0017).
+ * time (docs/design/decisions/0017).
  */
 public final class StartupCacheTraining {
 

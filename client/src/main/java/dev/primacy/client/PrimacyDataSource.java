@@ -13,8 +13,8 @@ import org.postgresql.PGProperty;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * A JDBC data source that asks Primacy's managers where to connect (docs/applications.md). It is no
- * pool; put one such as HikariCP in front of it.
+ * A JDBC data source that asks Primacy's managers where to connect (docs/guides/applications.md).
+ * It is no pool; put one such as HikariCP in front of it.
  *
  * <p>It has all properties of the PostgreSQL driver, but ignores {@code serverNames} and {@code
  * portNumbers}. {@code targetServerType} is {@code primary} (the default), {@code secondary} or

@@ -173,7 +173,7 @@ public enum ManagerMetric implements Metric {
       "primacy_cluster_verdict",
       GAUGE,
       LEADING_MANAGER,
-      "1 for the current verdict on the primary (docs/detection.md).",
+      "1 for the current verdict on the primary (docs/reference/detection.md).",
       "cluster",
       "verdict"),
   CLUSTER_WAITING(

@@ -21,8 +21,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class CatalogueTest {
 
-  private static final Path PAGE = Path.of("../docs/metrics.md");
-  private static final Path ALERTS = Path.of("../docs/alerts.yml");
+  private static final Path PAGE = Path.of("../docs/reference/metrics.md");
+  private static final Path ALERTS = Path.of("../docs/examples/alerts.yml");
   private static final Pattern USED = Pattern.compile("(primacy_[a-z0-9_]+)(?:\\{([^}]*)})?");
   private static final Pattern ALERT = Pattern.compile("\\bPrimacy[A-Z]\\w+");
 

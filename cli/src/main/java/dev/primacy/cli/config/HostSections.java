@@ -116,7 +116,7 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
       try {
         return Optional.of(TlsFiles.open(tls.get(), holder, LOG::warn));
       } catch (IOException e) {
-        findings.add(place, "tls", String.valueOf(e.getMessage()), "see docs/security.md");
+        findings.add(place, "tls", String.valueOf(e.getMessage()), "see docs/guides/security.md");
         return Optional.empty();
       }
     }

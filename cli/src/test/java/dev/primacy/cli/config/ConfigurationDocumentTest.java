@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** The reference of the configuration says what the code reads, and nothing else. */
 final class ConfigurationDocumentTest {
 
-  private static final Path DOCUMENT = Path.of("../docs/configuration.md");
+  private static final Path DOCUMENT = Path.of("../docs/reference/configuration.md");
   private static final Pattern ROW = Pattern.compile("(?m)^\\| `([a-z_.]+)` \\| `([A-Z_]+)` \\|");
 
   private static String example() throws IOException {

@@ -67,7 +67,7 @@ public record Policy(
   /**
    * The time limits for failures and delays. They trade speed against needless failovers, never
    * safety. Proof of a failure needs no limit, silence has a short one, and a node that shows signs
-   * of life has a long one (docs/detection.md).
+   * of life has a long one (docs/reference/detection.md).
    *
    * @param silent how long an agent may send nothing before its node counts as silent
    * @param grace how long a step waits for a node that it can do without, and how long the result

@@ -20,7 +20,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 
-/** Runs the commands of docs/ansible.md on three fresh hosts, while an application writes. */
+/**
+ * Runs the commands of docs/guides/ansible.md on three fresh hosts, while an application writes.
+ */
 @EnabledIf(
     value = "dev.primacy.acceptance.AnsibleCollectionIT#isAnsibleInstalled",
     disabledReason = AnsibleCollectionIT.MISSING)
@@ -33,7 +35,7 @@ class AnsibleIT extends OnFreshHosts {
   void installsUpgradesAndRemovesAndAddsAHostWithoutLosingARow()
       throws IOException, InterruptedException, SQLException {
     Files.createSymbolicLink(directory.resolve("ansible"), Path.of("../../ansible").toRealPath());
-    Iterator<String> blocks = commands(Path.of("../../docs/ansible.md")).listIterator(1);
+    Iterator<String> blocks = commands(Path.of("../../docs/guides/ansible.md")).listIterator(1);
     String install = blocks.next();
     assertThat(Path.of("../../README.md")).content().contains(install);
     Files.writeString(

@@ -16,13 +16,16 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Runs the commands of docs/installation.md on three fresh hosts, and then breaks the cluster. */
+/**
+ * Runs the commands of docs/guides/installation.md on three fresh hosts, and then breaks the
+ * cluster.
+ */
 class InstallationIT extends OnFreshHosts {
   private static final Path PACKAGE = Path.of("../../packages/target/primacy.deb");
 
   @BeforeAll
   static void install() throws IOException, InterruptedException {
-    List<String> blocks = commands(Path.of("../../docs/installation.md"));
+    List<String> blocks = commands(Path.of("../../docs/guides/installation.md"));
     // With -Dprevious.package=FILE, the hosts begin with an older build, and are upgraded to this
     // one.
     usePackage(Path.of(System.getProperty("previous.package", PACKAGE.toString())));
@@ -127,7 +130,7 @@ class InstallationIT extends OnFreshHosts {
     awaitSteady();
   }
 
-  /** As docs/security.md says. Nothing is restarted. */
+  /** As docs/guides/security.md says. Nothing is restarted. */
   private static void renewCertificates() throws IOException, InterruptedException {
     System.out.println(
         shell(
@@ -157,7 +160,7 @@ class InstallationIT extends OnFreshHosts {
     awaitSteady();
   }
 
-  /** One host after the other, as docs/installation.md says. */
+  /** One host after the other, as docs/guides/installation.md says. */
   private static void upgrade(String primary) throws IOException, InterruptedException {
     usePackage(PACKAGE);
     for (String name :
@@ -173,12 +176,15 @@ class InstallationIT extends OnFreshHosts {
     }
   }
 
-  /** Runs the steps of docs/applications.md on pg1, so the adapter has TLS and its systemd unit. */
+  /**
+   * Runs the steps of docs/guides/applications.md on pg1, so the adapter has TLS and its systemd
+   * unit.
+   */
   private static void switchOverBehindPgBouncer(String primary)
       throws IOException, InterruptedException {
     List<String> steps =
         Pattern.compile("(?s)```(?:sh|ini)\n(.*?)```")
-            .matcher(Files.readString(Path.of("../../docs/applications.md")))
+            .matcher(Files.readString(Path.of("../../docs/guides/applications.md")))
             .results()
             .map(step -> step.group(1).stripIndent())
             .toList();

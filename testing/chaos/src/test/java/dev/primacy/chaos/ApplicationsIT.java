@@ -29,13 +29,16 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Load balancers, drivers, browsers and Prometheus use a cluster as docs/applications.md says. */
+/**
+ * Load balancers, drivers, browsers and Prometheus use a cluster as docs/guides/applications.md
+ * says.
+ */
 @Tag(RealCluster.SHARING_HOSTS)
 class ApplicationsIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;
 
-  private static final Path ALERTS = Path.of("../../docs/alerts.yml");
+  private static final Path ALERTS = Path.of("../../docs/examples/alerts.yml");
 
   // Debian's packages for gRPC and SQLAlchemy belong to this one.
   private static final String PYTHON = "/usr/bin/python3";
@@ -240,7 +243,7 @@ class ApplicationsIT {
                     .toList()));
     List<String> queries =
         Pattern.compile("\"expr\": \"(.*?)\", ")
-            .matcher(Files.readString(Path.of("../../docs/grafana.json")))
+            .matcher(Files.readString(Path.of("../../docs/examples/grafana.json")))
             .results()
             .map(query -> query.group(1).replace("\\", "").replace("$cluster", "demo"))
             .toList();

@@ -46,10 +46,10 @@ record OtherProgram(Process process, Path log) implements AutoCloseable {
     }
   }
 
-  /** Returns the first example in this language from docs/applications.md. */
+  /** Returns the first example in this language from docs/guides/applications.md. */
   static String documented(String language) throws IOException {
     return Pattern.compile("(?s)```" + language + "\n(.*?)```")
-        .matcher(Files.readString(Path.of("../../docs/applications.md")))
+        .matcher(Files.readString(Path.of("../../docs/guides/applications.md")))
         .results()
         .findFirst()
         .orElseThrow()

@@ -6,7 +6,7 @@ import java.util.List;
 
 /**
  * Draws the kinds of faults for one simulated run. It takes only some, because fewer bugs are found
- * when all occur together. It leaves out the combinations that docs/known-gaps.md lists.
+ * when all occur together. It leaves out the combinations that docs/reference/known-gaps.md lists.
  */
 final class FaultSelection {
 

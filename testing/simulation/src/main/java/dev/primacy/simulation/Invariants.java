@@ -29,7 +29,7 @@ import java.util.TreeSet;
 
 /**
  * The protocol's invariants that the simulator checks, with their numbers from {@code
- * docs/protocol.md}.
+ * docs/design/protocol.md}.
  *
  * <p>Two are not checked here. An epoch in the log grows only by one, by construction. I10 concerns
  * the stream of topology changes, which the simulator does not contain.

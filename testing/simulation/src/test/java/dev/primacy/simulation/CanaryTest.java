@@ -139,7 +139,7 @@ final class CanaryTest {
   /** The document names each safety rule, and says whether random scenarios find its absence. */
   @Test
   void everyRuleIsInTheDocument() throws IOException {
-    try (Stream<String> lines = Files.lines(Path.of("../..", "docs", "safety-rules.md"))) {
+    try (Stream<String> lines = Files.lines(Path.of("../../docs/design/safety-rules.md"))) {
       List<String> told =
           lines
               .filter(line -> line.startsWith("| `"))

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/metrics.md explains each alert and what to do.
+# Alert rules for Prometheus. docs/reference/metrics.md explains each alert and what to do.
 #
 # Only the leading manager exports the metrics of a whole cluster. `max by` keeps an alert stable when another
 # manager becomes leader. If one Prometheus watches several groups of managers, add the label that separates them.
