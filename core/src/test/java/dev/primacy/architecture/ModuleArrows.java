@@ -7,10 +7,12 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.primacy.core.safeguard.Safeguards;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -148,6 +150,7 @@ public final class ModuleArrows {
     List<ArchRule> rules = new ArrayList<>();
     rules.add(everyClassBelongsToAModule(root));
     rules.add(packagesFormNoCircle(root));
+    rules.add(noSafeguardIsSwitchedOff());
     MODULES.forEach(module -> rules.add(module.pointsDownwards(root)));
     LIBRARIES.forEach(library -> rules.add(library.staysWithItsUsers(root)));
     return rules;
@@ -164,6 +167,18 @@ public final class ModuleArrows {
                 .map(owned -> root + "." + owned + "..")
                 .toArray(String[]::new))
         .as("every class belongs to a module of the table");
+  }
+
+  private static ArchRule noSafeguardIsSwitchedOff() {
+    return noClasses()
+        .should()
+        .accessTargetWhere(
+            DescribedPredicate.describe(
+                "a factory of Safeguards",
+                access ->
+                    access.getTargetOwner().isEquivalentTo(Safeguards.class)
+                        && access.getName().equals("allBut")))
+        .as("only tests switch a safeguard off");
   }
 
   private static ArchRule packagesFormNoCircle(String root) {

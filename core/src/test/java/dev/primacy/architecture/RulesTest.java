@@ -10,11 +10,14 @@ import dev.primacy.architecture.sample.cli.output.Shown;
 import dev.primacy.architecture.sample.core.Upwards;
 import dev.primacy.architecture.sample.metrics.Connected;
 import dev.primacy.architecture.sample.postgres.Server;
+import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.core.safeguard.Safeguards;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Date;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +47,12 @@ final class RulesTest {
   @Test
   void aCircleBetweenPackagesOfOneModuleIsFound() {
     assertThat(brokenBy(Asked.class, Shown.class)).containsExactly("packages form no circle");
+  }
+
+  @Test
+  void switchingOffASafeguardIsFound() {
+    assertThat(brokenBy(Unguarded.class, Server.class))
+        .containsExactly("only tests switch a safeguard off");
   }
 
   @Test
@@ -83,6 +92,12 @@ final class RulesTest {
 
   private static JavaClasses only(Class<?>... types) {
     return new ClassFileImporter().importClasses(types);
+  }
+
+  record Unguarded(Function<Safeguard, Safeguards> factory) {
+    static Unguarded create() {
+      return new Unguarded(Safeguards::allBut);
+    }
   }
 
   record Millis(LongSupplier clock) {

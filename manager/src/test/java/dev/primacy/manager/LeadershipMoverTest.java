@@ -14,9 +14,9 @@ import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.Verdict;
 import dev.primacy.core.decision.ClusterView;
 import dev.primacy.core.decision.LeaderPlacement;
-import dev.primacy.core.decision.ManagerSafetyRuleSwitches;
 import dev.primacy.core.decision.PoolerPause;
 import dev.primacy.core.observation.VerdictWithEvidence;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.manager.ControlLoop.Snapshot;
 import java.util.List;
@@ -156,7 +156,7 @@ final class LeadershipMoverTest {
             new TreeMap<>(),
             List.of(),
             PoolerPause.NO_POOLERS,
-            ManagerSafetyRuleSwitches.ALL);
+            Safeguards.ALL);
     SortedMap<ClusterId, Snapshot> snapshots = new TreeMap<>();
     snapshots.put(ORDERS, new Snapshot(view, Optional.empty()));
     return snapshots;

@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.Entry.Change.CreateCluster;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
 import dev.primacy.core.cluster.Entry.Change.RaiseFeatureLevel;
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
+import dev.primacy.core.safeguard.Safeguards;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -56,11 +57,11 @@ public record AllClusters(
    * throws.
    */
   public Applied apply(Entry entry, long index) {
-    return apply(entry, index, RaftLogSafetyRuleSwitches.ALL);
+    return apply(entry, index, Safeguards.ALL);
   }
 
-  /** Applies a log entry with some safety rules off, which only the simulator does. */
-  public Applied apply(Entry entry, long index, RaftLogSafetyRuleSwitches rules) {
+  /** Applies a log entry with some safeguards off, which only the simulator does. */
+  public Applied apply(Entry entry, long index, Safeguards safeguards) {
     return switch (entry.change()) {
       case CreateCluster(ClusterId id, Policy policy) ->
           byId.containsKey(id)
@@ -72,7 +73,7 @@ public record AllClusters(
           yield new Applied(this, Outcome.UNKNOWN_CLUSTER);
         }
         long number = before.generation().numberOf(index);
-        ClusterState after = before.apply(command, basis, number, entry.atMillis(), rules);
+        ClusterState after = before.apply(command, basis, number, entry.atMillis(), safeguards);
         yield after.equals(before) ? new Applied(this, Outcome.STALE) : done(with(after));
       }
       case RecoverCluster change -> {

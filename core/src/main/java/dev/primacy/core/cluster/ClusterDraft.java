@@ -2,6 +2,8 @@ package dev.primacy.core.cluster;
 
 import static dev.primacy.core.cluster.LoggedDurabilityRule.Stage.ACTIVE;
 import static dev.primacy.core.cluster.LoggedDurabilityRule.Stage.PENDING;
+import static dev.primacy.core.safeguard.Safeguard.FORCE_LASTS_ONE_EPOCH;
+import static dev.primacy.core.safeguard.Safeguard.UNIQUE_GRANTS;
 
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
 import dev.primacy.core.cluster.Operation.Bootstrapping;
@@ -19,6 +21,7 @@ import dev.primacy.core.cluster.ReplicatedCommand.MeasureLoss;
 import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
 import dev.primacy.core.cluster.ReplicatedCommand.Register;
 import dev.primacy.core.cluster.ReplicatedCommand.StopPrimary;
+import dev.primacy.core.safeguard.Safeguards;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +43,7 @@ final class ClusterDraft {
 
   private final ClusterState before;
   private final long index;
-  private final RaftLogSafetyRuleSwitches rules;
+  private final Safeguards safeguards;
   private RecoveryGeneration generation;
   private OptionalLong systemId;
   private Epoch epoch;
@@ -52,10 +55,10 @@ final class ClusterDraft {
   private int crashes;
   private final List<OperationRecord> history;
 
-  ClusterDraft(ClusterState before, long index, RaftLogSafetyRuleSwitches rules) {
+  ClusterDraft(ClusterState before, long index, Safeguards safeguards) {
     this.before = before;
     this.index = index;
-    this.rules = rules;
+    this.safeguards = safeguards;
     generation = before.generation();
     systemId = before.systemId();
     epoch = before.epoch();
@@ -141,7 +144,9 @@ final class ClusterDraft {
   void begin(BeginEpoch c, long atMillis) {
     // A forced failover covers one epoch only: the operator must accept a loss again for the next.
     Optional<ForcedFailover> still =
-        rules.forcedOnce() || history.isEmpty() ? Optional.empty() : history.getLast().forced();
+        safeguards.isOn(FORCE_LASTS_ONE_EPOCH) || history.isEmpty()
+            ? Optional.empty()
+            : history.getLast().forced();
     // If the last epoch was not confirmed, this one is another attempt at the same failover.
     // Only a further crash counts then.
     if (operation instanceof Promoting
@@ -291,7 +296,7 @@ final class ClusterDraft {
   }
 
   private SyncStandbyGrant grant(NodeId id) {
-    lastGrant += rules.freshAdmissions() ? 1 : 0;
+    lastGrant += safeguards.isOn(UNIQUE_GRANTS) ? 1 : 0;
     SyncStandbyGrant grant = new SyncStandbyGrant(id, lastGrant);
     nodes = nodes.changed(id, node -> node.withGrant(Optional.of(grant)));
     return grant;

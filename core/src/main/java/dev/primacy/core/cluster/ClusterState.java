@@ -1,6 +1,8 @@
 package dev.primacy.core.cluster;
 
 import static dev.primacy.core.cluster.LoggedDurabilityRule.Stage.PENDING;
+import static dev.primacy.core.safeguard.Safeguard.COMPARE_AND_SET;
+import static dev.primacy.core.safeguard.Safeguard.ONE_CHOICE_PER_EPOCH;
 
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
 import dev.primacy.core.cluster.Operation.Bootstrapping;
@@ -29,6 +31,7 @@ import dev.primacy.core.cluster.ReplicatedCommand.RemoveNode;
 import dev.primacy.core.cluster.ReplicatedCommand.ResumeFailovers;
 import dev.primacy.core.cluster.ReplicatedCommand.StopPrimary;
 import dev.primacy.core.cluster.ReplicatedCommand.UpdateSettings;
+import dev.primacy.core.safeguard.Safeguards;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -147,29 +150,25 @@ public record ClusterState(
   /** This record, which the agents kept, as the starting point for managers of a new generation. */
   ClusterState recovered(RecoverCluster change, long index, long atMillis) {
     ClusterDraft draft =
-        new ClusterDraft(this, change.generation().numberOf(index), RaftLogSafetyRuleSwitches.ALL);
+        new ClusterDraft(this, change.generation().numberOf(index), Safeguards.ALL);
     draft.recover(change, atMillis);
     return draft.build();
   }
 
   /** Returns the state after {@code command}, or this state if the command no longer fits it. */
   public ClusterState apply(ReplicatedCommand command, long basis, long index, long atMillis) {
-    return apply(command, basis, index, atMillis, RaftLogSafetyRuleSwitches.ALL);
+    return apply(command, basis, index, atMillis, Safeguards.ALL);
   }
 
   ClusterState apply(
-      ReplicatedCommand command,
-      long basis,
-      long index,
-      long atMillis,
-      RaftLogSafetyRuleSwitches rules) {
+      ReplicatedCommand command, long basis, long index, long atMillis, Safeguards safeguards) {
     // To allow a second choice, the simulator must skip the revision check too, which would refuse
     // it.
-    boolean again = command instanceof Choose && !rules.choosesOnce();
-    if (basis != revision && rules.compareAndSet() && !again) {
+    boolean again = command instanceof Choose && safeguards.isOff(ONE_CHOICE_PER_EPOCH);
+    if (basis != revision && safeguards.isOn(COMPARE_AND_SET) && !again) {
       return this;
     }
-    ClusterDraft draft = new ClusterDraft(this, index, rules);
+    ClusterDraft draft = new ClusterDraft(this, index, safeguards);
     switch (command) {
       case Register c -> draft.register(c);
       case UpdateSettings c when nodes.find(c.node()).isPresent() -> draft.describe(c);
@@ -191,7 +190,8 @@ public record ClusterState(
           draft.begin(c, atMillis);
       case BeginForcedFailover c when hasHadPrimary() && isForceable(c.order()) ->
           draft.force(c, atMillis);
-      case Choose c when mayChoose(c, rules) && areNodes(c.choice()) -> draft.choose(c.choice());
+      case Choose c when mayChoose(c, safeguards) && areNodes(c.choice()) ->
+          draft.choose(c.choice());
       case Confirm c when operation instanceof Promoting && c.epoch().equals(epoch) ->
           draft.confirm(c, atMillis);
       case ChangeRule(DurabilityRule rule) when hasLivePrimary() && mayAcknowledge(rule) ->
@@ -321,10 +321,10 @@ public record ClusterState(
         .allMatch(a -> nodes.grantOf(a.node()).filter(a::equals).isPresent());
   }
 
-  private boolean mayChoose(Choose c, RaftLogSafetyRuleSwitches rules) {
+  private boolean mayChoose(Choose c, Safeguards safeguards) {
     return c.epoch().equals(epoch)
         && (operation instanceof ChoosingPrimary
-            || (operation instanceof Promoting && !rules.choosesOnce()));
+            || (operation instanceof Promoting && safeguards.isOff(ONE_CHOICE_PER_EPOCH)));
   }
 
   private boolean areNodes(PrimaryChoice choice) {

@@ -1,5 +1,8 @@
 package dev.primacy.core.control;
 
+import static dev.primacy.core.safeguard.Safeguard.LEASE_NEEDS_PROVEN_LEADER;
+import static dev.primacy.core.safeguard.Safeguard.NEW_LEADER_ASSUMES_LEASE;
+
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.PhaseTime;
@@ -26,17 +29,16 @@ import dev.primacy.core.control.ControllerOutput.Waiting;
 import dev.primacy.core.decision.ClusterView;
 import dev.primacy.core.decision.Decision;
 import dev.primacy.core.decision.DecisionMaker;
-import dev.primacy.core.decision.ManagerSafetyRuleSwitches;
 import dev.primacy.core.decision.NoActionReason;
 import dev.primacy.core.decision.NodeGoals;
 import dev.primacy.core.decision.UnfollowedPrimary;
 import dev.primacy.core.node.Goal;
 import dev.primacy.core.node.Order;
 import dev.primacy.core.node.OrderStamp;
-import dev.primacy.core.observation.FailureDetectorSafetyRuleSwitches;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.observation.VerdictWithEvidence;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -71,7 +73,7 @@ public final class Controller {
   private Optional<MonoTime> probedAt = Optional.empty();
   private Optional<MonoTime> connectionsAskedAt = Optional.empty();
 
-  private final ManagerSafetyRuleSwitches rules;
+  private final Safeguards safeguards;
   private final ReportsToConfirmedLeader proof = new ReportsToConfirmedLeader();
   private final Leases leases;
   private final SortedMap<NodeId, Order> sent = new TreeMap<>();
@@ -82,25 +84,19 @@ public final class Controller {
    */
   public Controller(
       ClusterState state, int managers, SortedMap<NodeId, NodeHighWaterMark> remembered) {
-    this(
-        state,
-        managers,
-        remembered,
-        ManagerSafetyRuleSwitches.ALL,
-        FailureDetectorSafetyRuleSwitches.ALL);
+    this(state, managers, remembered, Safeguards.ALL);
   }
 
-  /** Creates a controller with some safety rules off, for the simulator's tests only. */
+  /** Creates a controller with some safeguards off, for the simulator's tests only. */
   public Controller(
       ClusterState state,
       int managers,
       SortedMap<NodeId, NodeHighWaterMark> remembered,
-      ManagerSafetyRuleSwitches rules,
-      FailureDetectorSafetyRuleSwitches detectorRules) {
+      Safeguards safeguards) {
     this.state = state;
-    this.watch = new ManagerObservations(managers, remembered, rules, detectorRules);
-    this.rules = rules;
-    this.leases = new Leases(rules.newLeaderWaits());
+    this.watch = new ManagerObservations(managers, remembered, safeguards);
+    this.safeguards = safeguards;
+    this.leases = new Leases(safeguards.isOn(NEW_LEADER_ASSUMES_LEASE));
   }
 
   public ClusterState state() {
@@ -301,7 +297,9 @@ public final class Controller {
   private Order order(OrderStamp stamp, NodeId node, Goal goal, MonoTime now) {
     Optional<ReportsToConfirmedLeader.Heard> known = proof.of(node);
     Optional<ReportsToConfirmedLeader.Heard> asking =
-        rules.leaseProven() ? known : Optional.ofNullable(watch.heard().get(node));
+        safeguards.isOn(LEASE_NEEDS_PROVEN_LEADER)
+            ? known
+            : Optional.ofNullable(watch.heard().get(node));
     return new Order(
         stamp,
         goal,

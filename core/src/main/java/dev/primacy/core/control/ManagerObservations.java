@@ -1,5 +1,7 @@
 package dev.primacy.core.control;
 
+import static dev.primacy.core.safeguard.Safeguard.DETECT_RESTORED_HOST;
+
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.NodeId;
@@ -18,19 +20,18 @@ import dev.primacy.core.cluster.Reign;
 import dev.primacy.core.cluster.SyncStandbyGrant;
 import dev.primacy.core.cluster.Verdict;
 import dev.primacy.core.decision.ClusterView;
-import dev.primacy.core.decision.ManagerSafetyRuleSwitches;
 import dev.primacy.core.decision.PoolerPause;
 import dev.primacy.core.decision.UnacknowledgedWal;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.Order;
 import dev.primacy.core.observation.FailureDetector;
-import dev.primacy.core.observation.FailureDetectorSafetyRuleSwitches;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.observation.NodeObservations;
 import dev.primacy.core.observation.PrimaryAppointment;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.observation.VerdictWithEvidence;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -46,8 +47,7 @@ import java.util.TreeMap;
  */
 final class ManagerObservations {
 
-  private final ManagerSafetyRuleSwitches rules;
-  private final FailureDetectorSafetyRuleSwitches detectorRules;
+  private final Safeguards safeguards;
   private final SortedMap<NodeId, NodeObservations> sights = new TreeMap<>();
   private final SortedMap<SyncStandbyGrant, MonoTime> missingSince = new TreeMap<>();
   // The last report of each node, until it is compared with the newest order. A node that has not
@@ -68,14 +68,10 @@ final class ManagerObservations {
   private PhaseTimes marks = PhaseTimes.none();
 
   ManagerObservations(
-      int managers,
-      SortedMap<NodeId, NodeHighWaterMark> remembered,
-      ManagerSafetyRuleSwitches rules,
-      FailureDetectorSafetyRuleSwitches detectorRules) {
+      int managers, SortedMap<NodeId, NodeHighWaterMark> remembered, Safeguards safeguards) {
     remembered.forEach((node, most) -> sights.put(node, NodeObservations.remembering(most)));
     this.managers = managers;
-    this.rules = rules;
-    this.detectorRules = detectorRules;
+    this.safeguards = safeguards;
   }
 
   void poolers(PoolerPause pause) {
@@ -96,7 +92,7 @@ final class ManagerObservations {
     }
     sights.put(
         report.node(),
-        (rules.restoredIsReborn() ? sight : sight.forgetful()).reporting(report, now));
+        (safeguards.isOn(DETECT_RESTORED_HOST) ? sight : sight.forgetful()).reporting(report, now));
     unheeded.put(report.node(), report);
     state
         .reign()
@@ -211,7 +207,7 @@ final class ManagerObservations {
         claims.furthest(),
         marks.list(),
         poolers,
-        rules);
+        safeguards);
   }
 
   private Times times(ClusterState state) {
@@ -226,7 +222,7 @@ final class ManagerObservations {
       return VerdictWithEvidence.REPLACED_BY_ORDER;
     }
     Reign last = state.reigns().getLast();
-    return new FailureDetector(sights, managers, times(state), now, detectorRules)
+    return new FailureDetector(sights, managers, times(state), now, safeguards)
         .judge(
             last.primary(),
             last.grant(),

@@ -1,5 +1,17 @@
 package dev.primacy.core.decision;
 
+import static dev.primacy.core.safeguard.Safeguard.ASYNC_FLOOR;
+import static dev.primacy.core.safeguard.Safeguard.COMPLETENESS_BEFORE_CHOICE;
+import static dev.primacy.core.safeguard.Safeguard.FENCE_BEFORE_CHOICE;
+import static dev.primacy.core.safeguard.Safeguard.PRIMARY_DATA_INTACT;
+import static dev.primacy.core.safeguard.Safeguard.PROVE_EVERY_EPOCH;
+import static dev.primacy.core.safeguard.Safeguard.PROVE_PENDING_RULES;
+import static dev.primacy.core.safeguard.Safeguard.REINSTATEMENT_NEEDS_MARKER;
+import static dev.primacy.core.safeguard.Safeguard.STANDBY_DATA_INTACT;
+import static dev.primacy.core.safeguard.Safeguard.STANDBY_HOLDS_ACKNOWLEDGED;
+import static dev.primacy.core.safeguard.Safeguard.UNUSED_GRANT_COUNTS;
+import static dev.primacy.core.safeguard.Safeguard.WAIT_FOR_LEASE_EXPIRY;
+
 import dev.primacy.core.cluster.Completeness;
 import dev.primacy.core.cluster.FencingEvidence;
 import dev.primacy.core.cluster.LoggedDurabilityRule;
@@ -11,6 +23,7 @@ import dev.primacy.core.cluster.SyncStandbyGrant;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.safeguard.Safeguards;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -31,7 +44,7 @@ final class CandidateProof {
   private final ClusterView view;
   private final List<FailoverCandidate> recruits;
   private final List<Reign> reigns;
-  private final ManagerSafetyRuleSwitches rules;
+  private final Safeguards safeguards;
   private final OperatorEvidence statement;
   private final boolean leaseAwaited;
 
@@ -46,7 +59,7 @@ final class CandidateProof {
     this.view = view;
     this.recruits = List.copyOf(candidates);
     this.reigns = view.state().reigns();
-    this.rules = view.rules();
+    this.safeguards = view.safeguards();
     this.statement = OperatorEvidence.in(view);
   }
 
@@ -55,7 +68,7 @@ final class CandidateProof {
     List<FencingEvidence> fences = new ArrayList<>();
     for (Reign reign : reigns) {
       Optional<FencingEvidence> fence = fence(reign, reinstated);
-      if (fence.isEmpty() && rules.fenceAsked()) {
+      if (fence.isEmpty() && safeguards.isOn(FENCE_BEFORE_CHOICE)) {
         return Optional.empty();
       }
       fence.ifPresent(fences::add);
@@ -70,7 +83,9 @@ final class CandidateProof {
   Optional<List<Completeness>> completeness() {
     List<Completeness> proofs = new ArrayList<>();
     List<Reign> asked =
-        rules.everyEpochCounts() ? reigns : reigns.subList(reigns.size() - 1, reigns.size());
+        safeguards.isOn(PROVE_EVERY_EPOCH)
+            ? reigns
+            : reigns.subList(reigns.size() - 1, reigns.size());
     for (Reign reign : asked) {
       Optional<List<Completeness>> proof = completeness(reign);
       if (proof.isEmpty()) {
@@ -116,7 +131,7 @@ final class CandidateProof {
     if (view.state().policy().lease().isEmpty()) {
       return false;
     }
-    boolean awaited = leaseAwaited && isBegun() && rules.leaseAwaited();
+    boolean awaited = leaseAwaited && isBegun() && safeguards.isOn(WAIT_FOR_LEASE_EXPIRY);
     return awaited
         ? view.isLeaseOver(node) && !OperatorEvidence.isSeenAlive(view, node)
         : !view.judgement().reachedByOthers();
@@ -214,7 +229,8 @@ final class CandidateProof {
       }
       for (FailoverCandidate r : recruits) {
         // A reinstated primary keeps its timeline, so WAL on that timeline proves nothing.
-        if ((later.origin() == Reign.Origin.PROMOTED || !rules.reinstatedByMarker())
+        if ((later.origin() == Reign.Origin.PROMOTED
+                || safeguards.isOff(REINSTATEMENT_NEEDS_MARKER))
             && r.lineage().entered(r.end(), later.timeline())) {
           return Optional.of(
               new Completeness.LaterTimeline(reign.epoch(), later.epoch(), r.node()));
@@ -262,14 +278,14 @@ final class CandidateProof {
   }
 
   private boolean hasItsData(AgentMemory primary, Reign reign) {
-    return primary.vouchesFor(reign.grant()) || !rules.untouchedPrimary();
+    return primary.vouchesFor(reign.grant()) || safeguards.isOff(PRIMARY_DATA_INTACT);
   }
 
   private Optional<Completeness> vouched(Reign reign, LoggedDurabilityRule logged) {
     FencingEvidence.Count count =
         new FencingEvidence.Count(
             logged.number(), vouching(logged), logged.rule().candidatesNeeded());
-    return count.suffices() || !rules.completenessAsked()
+    return count.suffices() || safeguards.isOff(COMPLETENESS_BEFORE_CHOICE)
         ? Optional.of(new Completeness.VouchedFor(reign.epoch(), count))
         : Optional.empty();
   }
@@ -290,7 +306,7 @@ final class CandidateProof {
     for (FailoverCandidate r : recruits) {
       long distance = view.lastSampled().map(p -> distance(r, p)).orElse(FAR);
       boolean holds = logged.floor().filter(f -> holdsFloor(r, f)).isPresent();
-      if (distance <= bound - unseen && (holds || !rules.floor())) {
+      if (distance <= bound - unseen && (holds || safeguards.isOff(ASYNC_FLOOR))) {
         return Optional.of(
             new Completeness.FloorHeld(reign.epoch(), logged.number(), r.node(), distance, unseen));
       }
@@ -317,9 +333,9 @@ final class CandidateProof {
 
   private boolean vouches(FailoverCandidate candidate, SyncStandbyGrant grant) {
     boolean taken = grant.number() <= candidate.memory().token();
-    return (candidate.memory().vouchesFor(grant.number()) || !rules.vouching())
-        && (taken || rules.neverTakenCounts())
-        && (holdsAcknowledged(candidate, grant) || !rules.acknowledgedIsHeld())
+    return (candidate.memory().vouchesFor(grant.number()) || safeguards.isOff(STANDBY_DATA_INTACT))
+        && (taken || safeguards.isOn(UNUSED_GRANT_COUNTS))
+        && (holdsAcknowledged(candidate, grant) || safeguards.isOff(STANDBY_HOLDS_ACKNOWLEDGED))
         && (!isBegun() || !hasLostChosenWal(candidate, grant));
   }
 
@@ -348,7 +364,8 @@ final class CandidateProof {
     // The marker is written after the reign's rule has replaced those of earlier reigns.
     boolean marked = recruits.stream().anyMatch(r -> r.marker().equals(reign.epoch()));
     return reign.rulesToProve(marked ? List.of(reign) : reigns).stream()
-        .filter(r -> rules.pendingRulesCount() || r.stage() == LoggedDurabilityRule.Stage.ACTIVE)
+        .filter(r ->
+            safeguards.isOn(PROVE_PENDING_RULES) || r.stage() == LoggedDurabilityRule.Stage.ACTIVE)
         .toList();
   }
 }

@@ -17,6 +17,7 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.observation.NodeObservations;
 import dev.primacy.core.observation.VerdictWithEvidence;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.Collections;
@@ -64,7 +65,7 @@ public record ClusterView(
     SortedMap<SyncStandbyGrant, Position> acknowledged,
     List<PhaseTime> phaseTimes,
     PoolerPause poolers,
-    ManagerSafetyRuleSwitches rules) {
+    Safeguards safeguards) {
 
   public ClusterView {
     phaseTimes = List.copyOf(phaseTimes);

@@ -1,5 +1,7 @@
 package dev.primacy.core.decision;
 
+import static dev.primacy.core.safeguard.Safeguard.BARRIER_BEFORE_ACTIVATION;
+
 import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.LoggedDurabilityRule;
 import dev.primacy.core.cluster.LoggedDurabilityRule.Floor;
@@ -91,7 +93,8 @@ final class DurabilityRuleUpdater {
             .flatMap(a -> primary.walsender(a.applicationName()).stream())
             .filter(w -> !w.flushed().isBefore(loaded.get().barrier()))
             .count();
-    return reached >= pending.rule().required() || !view.rules().barrier()
+    return reached >= pending.rule().required()
+            || view.safeguards().isOff(BARRIER_BEFORE_ACTIVATION)
         ? new Commit(new ActivateRule(pending.number(), Optional.empty()))
         : new Hold(NoActionReason.WAITING_FOR_BARRIER);
   }

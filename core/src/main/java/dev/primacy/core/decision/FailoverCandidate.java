@@ -1,5 +1,7 @@
 package dev.primacy.core.decision;
 
+import static dev.primacy.core.safeguard.Safeguard.DETACH_BEFORE_COUNTING;
+
 import dev.primacy.core.cluster.Epoch;
 import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.Lsn;
@@ -41,9 +43,11 @@ record FailoverCandidate(
     List<FailoverCandidate> candidates = new ArrayList<>();
     for (NodeId node : view.state().nodes().ids()) {
       view.report(node)
-          .filter(r -> r.obeys(view.state().epoch(), begun.index()) || !view.rules().freezeFirst())
+          .filter(r ->
+              r.obeys(view.state().epoch(), begun.index())
+                  || view.safeguards().isOff(DETACH_BEFORE_COUNTING))
           .filter(r -> !view.hasVoidData(r))
-          .flatMap(r -> standby(view, r, view.rules().freezeFirst()))
+          .flatMap(r -> standby(view, r, view.safeguards().isOn(DETACH_BEFORE_COUNTING)))
           .ifPresent(candidates::add);
     }
     return candidates;

@@ -1,5 +1,8 @@
 package dev.primacy.core.decision;
 
+import static dev.primacy.core.safeguard.Safeguard.FORCE_NEEDS_PRIMARY_DOWN;
+import static dev.primacy.core.safeguard.Safeguard.FORCE_RECHECKS_LOSS;
+
 import dev.primacy.core.cluster.Completeness;
 import dev.primacy.core.cluster.FencingEvidence;
 import dev.primacy.core.cluster.ForcedFailover;
@@ -33,7 +36,7 @@ record OperatorEvidence(ClusterView view, Optional<ForcedFailover> order) {
   Optional<FencingEvidence> fence(Reign reign) {
     return order
         .filter(f -> f.from().equals(reign.primary()))
-        .filter(f -> f.fromIsDown() || !view.rules().downIsStated())
+        .filter(f -> f.fromIsDown() || view.safeguards().isOff(FORCE_NEEDS_PRIMARY_DOWN))
         .filter(_ -> !isSeenAlive(view, reign.primary()))
         .map(f ->
             new FencingEvidence.OperatorOverride(reign.epoch(), reign.primary(), f.requestedBy()));
@@ -63,7 +66,7 @@ record OperatorEvidence(ClusterView view, Optional<ForcedFailover> order) {
       ForcedFailover.Accepted accepted,
       FailoverCandidate candidate) {
     MissingWal lacks = MissingWal.of(view, reign, candidate, accepted.seen());
-    return lacks.atLeast() <= accepted.bytes() || !view.rules().lossIsMeasured()
+    return lacks.atLeast() <= accepted.bytes() || view.safeguards().isOff(FORCE_RECHECKS_LOSS)
         ? Optional.of(
             new Completeness.LossAccepted(
                 reign.epoch(),

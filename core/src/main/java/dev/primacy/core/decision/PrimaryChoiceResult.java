@@ -1,5 +1,8 @@
 package dev.primacy.core.decision;
 
+import static dev.primacy.core.safeguard.Safeguard.CHOOSE_HIGHEST_POSITION;
+import static dev.primacy.core.safeguard.Safeguard.REINSTATE_ON_HIGHEST_TIMELINE;
+
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Completeness;
 import dev.primacy.core.cluster.FencingEvidence;
@@ -51,7 +54,7 @@ record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason reason
     return reigns.reversed().stream()
         .filter(r ->
             reigns.stream().noneMatch(other -> r.timeline().isBelow(other.timeline()))
-                || !view.rules().reinstateOnTopTimeline())
+                || view.safeguards().isOff(REINSTATE_ON_HIGHEST_TIMELINE))
         .toList();
   }
 
@@ -137,7 +140,7 @@ record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason reason
             view.state(),
             candidates,
             begun.preferred().or(() -> FailoverDelay.restarting(view, begun)),
-            view.rules().highestIsChosen());
+            view.safeguards().isOn(CHOOSE_HIGHEST_POSITION));
     if (ranking.best().isEmpty()) {
       return new PrimaryChoiceResult(
           Optional.empty(), NoActionReason.ONLY_EXCLUDED_NODES_ARE_COMPLETE);

@@ -1,5 +1,8 @@
 package dev.primacy.core.node;
 
+import static dev.primacy.core.safeguard.Safeguard.OBSERVE_AFTER_CHANGE;
+import static dev.primacy.core.safeguard.Safeguard.SAVE_BEFORE_ACTING;
+
 import dev.primacy.core.node.AgentAction.GiveUp;
 import dev.primacy.core.node.AgentAction.KeepLease;
 import dev.primacy.core.node.AgentAction.Look;
@@ -14,6 +17,7 @@ import dev.primacy.core.node.AgentEvent.MemorySaved;
 import dev.primacy.core.node.AgentEvent.OrderReceived;
 import dev.primacy.core.node.AgentEvent.ServerChanged;
 import dev.primacy.core.node.AgentEvent.TimePassed;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -61,7 +65,7 @@ public final class AgentLoop {
   private static final int BUSY_FOR = 10; // in units of Pace.briskFor
 
   private final NodeController controller;
-  private final AgentSafetyRuleSwitches rules;
+  private final Safeguards safeguards;
   private final Pace pace;
   private final Retries retries = new Retries();
 
@@ -100,7 +104,7 @@ public final class AgentLoop {
    */
   public AgentLoop(NodeController controller, Pace pace) {
     this.controller = controller;
-    this.rules = controller.rules();
+    this.safeguards = controller.safeguards();
     this.pace = pace;
     this.kept = controller.lease();
   }
@@ -229,7 +233,7 @@ public final class AgentLoop {
     beBrisk(now);
     justAttached = false;
     actions.add(new Save(next.memory()));
-    if (rules.promiseDurable()) {
+    if (safeguards.isOn(SAVE_BEFORE_ACTING)) {
       saving = Optional.of(next);
     } else {
       controller.remembered(next.memory());
@@ -274,7 +278,7 @@ public final class AgentLoop {
   }
 
   private void lookAgain(LocalFacts before, MonoTime now, List<AgentAction> actions) {
-    if (rules.lookAfterPromise()) {
+    if (safeguards.isOn(OBSERVE_AFTER_CHANGE)) {
       lookSoon = true;
     } else {
       goBy(before, now, actions);

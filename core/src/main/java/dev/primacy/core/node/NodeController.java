@@ -1,5 +1,11 @@
 package dev.primacy.core.node;
 
+import static dev.primacy.core.safeguard.Safeguard.ORDER_NEEDS_PROVEN_LEADER;
+import static dev.primacy.core.safeguard.Safeguard.REFUSE_OLDER_ORDERS;
+import static dev.primacy.core.safeguard.Safeguard.REFUSE_ORDERS_BEFORE_ENROLMENT;
+import static dev.primacy.core.safeguard.Safeguard.STOP_AT_LEASE_EXPIRY;
+import static dev.primacy.core.safeguard.Safeguard.WAIT_FOR_DATA_DIRECTORY;
+
 import dev.primacy.core.cluster.Epoch;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
@@ -20,6 +26,7 @@ import dev.primacy.core.node.ObservedServer.Primary;
 import dev.primacy.core.node.ObservedServer.Standby;
 import dev.primacy.core.node.ObservedServer.Unresponsive;
 import dev.primacy.core.node.ObservedServer.Unusable;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.Optional;
@@ -47,7 +54,7 @@ public final class NodeController {
   private final NodeId node;
   private final NodeSettings settings;
   private final long agentLife;
-  private final AgentSafetyRuleSwitches rules;
+  private final Safeguards safeguards;
   private final Duration dataPatience;
 
   private AgentMemory memory;
@@ -81,12 +88,11 @@ public final class NodeController {
       AgentMemory memory,
       Optional<Lease> lease,
       long agentLife) {
-    this(node, settings, memory, lease, agentLife, DATA_PATIENCE, AgentSafetyRuleSwitches.ALL);
+    this(node, settings, memory, lease, agentLife, DATA_PATIENCE, Safeguards.ALL);
   }
 
   /**
-   * A controller for the simulator only, with its own timing and with some safety rules switched
-   * off.
+   * A controller for the simulator only, with its own timing and with some safeguards switched off.
    *
    * @param dataPatience how long the agent waits for missing data
    */
@@ -97,7 +103,7 @@ public final class NodeController {
       Optional<Lease> lease,
       long agentLife,
       Duration dataPatience,
-      AgentSafetyRuleSwitches rules) {
+      Safeguards safeguards) {
     this.node = node;
     this.settings = settings;
     this.memory = memory;
@@ -105,15 +111,15 @@ public final class NodeController {
     this.agentLife = agentLife;
     this.proofs = new LeadershipProofs(agentLife);
     this.dataPatience = dataPatience;
-    this.rules = rules;
+    this.safeguards = safeguards;
   }
 
   public AgentMemory memory() {
     return memory;
   }
 
-  AgentSafetyRuleSwitches rules() {
-    return rules;
+  Safeguards safeguards() {
+    return safeguards;
   }
 
   /**
@@ -126,13 +132,13 @@ public final class NodeController {
   /** Takes an order. The next look at the server decides whether the agent obeys it. */
   public void offer(Order order, MonoTime now) {
     managerHeard();
-    if (!rules.refuseOlderOrders() || !order.stamp().isBefore(memory.accepted())) {
+    if (safeguards.isOff(REFUSE_OLDER_ORDERS) || !order.stamp().isBefore(memory.accepted())) {
       order
           .lease()
           .filter(granted -> isNewer(granted) && !granted.isOver(now))
           .ifPresent(granted -> lease = Optional.of(granted));
       if (offered.isEmpty()
-          || !rules.refuseOlderOrders()
+          || safeguards.isOff(REFUSE_OLDER_ORDERS)
           || !order.stamp().isBefore(offered.get().stamp())) {
         offered = Optional.of(order);
       }
@@ -163,7 +169,7 @@ public final class NodeController {
   }
 
   private boolean isAwaitingData(MonoTime now) {
-    return rules.awaitsData()
+    return safeguards.isOn(WAIT_FOR_DATA_DIRECTORY)
         && missedSince.filter(since -> now.since(since).compareTo(dataPatience) < 0).isPresent();
   }
 
@@ -229,7 +235,7 @@ public final class NodeController {
         aboutToPromote,
         markerBegun,
         rewound,
-        rules);
+        safeguards);
   }
 
   /**
@@ -288,7 +294,7 @@ public final class NodeController {
             .map(l -> l.isOver(now))
             .orElseGet(() -> lead().filter(Goal.BePrimary::leased).isPresent());
     return over
-        && rules.leaseEnds()
+        && safeguards.isOn(STOP_AT_LEASE_EXPIRY)
         && switch (facts.server()) {
           case Primary p -> lease.isPresent() || p.standbyNames().isEmpty();
           case Unresponsive _ -> lease.isPresent();
@@ -348,7 +354,7 @@ public final class NodeController {
   }
 
   private boolean isProven(LocalFacts facts) {
-    return !rules.provenLeader() || proofs.covers(incarnation(facts));
+    return safeguards.isOff(ORDER_NEEDS_PROVEN_LEADER) || proofs.covers(incarnation(facts));
   }
 
   private Optional<AgentMemory> acceptOffer(LocalFacts facts) {
@@ -371,9 +377,10 @@ public final class NodeController {
           : Optional.empty();
     }
     boolean known = order.stamp().equals(memory.accepted()) && order.goal().equals(memory.goal());
-    boolean older = rules.refuseOlderOrders() && order.stamp().isBefore(memory.accepted());
+    boolean older =
+        safeguards.isOn(REFUSE_OLDER_ORDERS) && order.stamp().isBefore(memory.accepted());
     boolean unborn = !memory.born() || order.stamp().index() <= memory.birth();
-    if (known || older || (unborn && rules.newbornObeysNothingOld())) {
+    if (known || older || (unborn && safeguards.isOn(REFUSE_ORDERS_BEFORE_ENROLMENT))) {
       return Optional.empty();
     }
     return Optional.of(memory.accepting(order));
@@ -382,7 +389,8 @@ public final class NodeController {
   private AgentMemory enrolled(Order order, Goal.Enrol goal, LocalFacts facts) {
     // The agent cannot know whether it was already promoted in the epoch in which it enrols. So it
     // is never promoted in that epoch.
-    Epoch attempted = rules.newbornObeysNothingOld() ? order.stamp().epoch() : Epoch.NONE;
+    Epoch attempted =
+        safeguards.isOn(REFUSE_ORDERS_BEFORE_ENROLMENT) ? order.stamp().epoch() : Epoch.NONE;
     return AgentMemory.enrolled(order, goal, facts.token().orElse(0), attempted);
   }
 }

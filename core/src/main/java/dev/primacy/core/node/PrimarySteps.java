@@ -1,5 +1,10 @@
 package dev.primacy.core.node;
 
+import static dev.primacy.core.safeguard.Safeguard.ASYNC_RULE_NEEDS_LEASE;
+import static dev.primacy.core.safeguard.Safeguard.PROMOTE_NEEDS_CHOSEN_POSITION;
+import static dev.primacy.core.safeguard.Safeguard.PROMOTE_ONCE_PER_EPOCH;
+import static dev.primacy.core.safeguard.Safeguard.RULE_BEFORE_MARKER;
+
 import dev.primacy.core.cluster.Reign;
 import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
 import dev.primacy.core.node.LocalEffect.Detach;
@@ -50,7 +55,7 @@ final class PrimarySteps {
         goal.origin() == Reign.Origin.PROMOTED
             && (now.memory().attempted().isBefore(goal.epoch())
                 || now.aboutToPromote().equals(goal.epoch())
-                || !now.rules().promoteOncePerEpoch());
+                || now.safeguards().isOff(PROMOTE_ONCE_PER_EPOCH));
     return switch (now.server()) {
       case Primary p when isAsChosen(p, goal) -> serve(goal, p, now);
       case Primary _ -> new Do(new Stop());
@@ -86,7 +91,7 @@ final class PrimarySteps {
         primary.hasLoaded(goal.number())
             && primary.standbyNames().equals(goal.rule().standbyNames());
     boolean marked = !primary.marker().isBefore(goal.epoch());
-    if (!asLoaded && (now.rules().ruleBeforeMarker() || marked)) {
+    if (!asLoaded && (now.safeguards().isOn(RULE_BEFORE_MARKER) || marked)) {
       if (lacksLease(goal, now)) {
         return new Rest(Why.NO_LEASE);
       }
@@ -123,7 +128,10 @@ final class PrimarySteps {
   }
 
   private static boolean lacksLease(Goal.BePrimary goal, StepContext now) {
-    return goal.leased() && goal.rule().isAsync() && !now.leased() && now.rules().aloneUnderLease();
+    return goal.leased()
+        && goal.rule().isAsync()
+        && !now.leased()
+        && now.safeguards().isOn(ASYNC_RULE_NEEDS_LEASE);
   }
 
   private static NodeControllerResult promote(
@@ -142,7 +150,7 @@ final class PrimarySteps {
     if (!standby.end().timeline().isBelow(goal.timeline())) {
       return new Rest(Why.PROMOTION_FAILED);
     }
-    if (now.rules().promoteNotBelowChoice()
+    if (now.safeguards().isOn(PROMOTE_NEEDS_CHOSEN_POSITION)
         && !standby.lineage().holds(standby.end(), goal.from())) {
       return new Rest(Why.BELOW_CHOICE);
     }

@@ -1,5 +1,8 @@
 package dev.primacy.core.node;
 
+import static dev.primacy.core.safeguard.Safeguard.CHECK_HISTORY_BEFORE_ATTACH;
+import static dev.primacy.core.safeguard.Safeguard.REBUILD_VOIDS_GRANTS;
+
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.Rewind;
@@ -46,7 +49,8 @@ final class StandbySteps {
     if (!standby.settled()) {
       return new Rest(Why.REPLAYING);
     }
-    if (now.rules().attachCheck() && !goal.followLimit().includes(standby.end())) {
+    if (now.safeguards().isOn(CHECK_HISTORY_BEFORE_ATTACH)
+        && !goal.followLimit().includes(standby.end())) {
       return new Rest(Why.DIVERGED);
     }
     long token = goal.grant().number();
@@ -97,7 +101,9 @@ final class StandbySteps {
     }
     if (now.memory().token() != goal.order()) {
       long forgotten =
-          now.rules().rebuiltForgets() ? goal.highestGrant() : now.memory().forgotten();
+          now.safeguards().isOn(REBUILD_VOIDS_GRANTS)
+              ? goal.highestGrant()
+              : now.memory().forgotten();
       return new Remember(now.memory().forgetting(forgotten, now.facts().token(), goal.order()));
     }
     return replace(goal, now);

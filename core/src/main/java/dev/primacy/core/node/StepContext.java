@@ -8,6 +8,7 @@ import dev.primacy.core.node.ObservedServer.Primary;
 import dev.primacy.core.node.ObservedServer.Standby;
 import dev.primacy.core.node.ObservedServer.Unresponsive;
 import dev.primacy.core.node.ObservedServer.Unusable;
+import dev.primacy.core.safeguard.Safeguards;
 
 /**
  * Everything, besides its goal, on which the next step of a node depends.
@@ -31,7 +32,7 @@ record StepContext(
     Epoch aboutToPromote,
     boolean markerBegun,
     long rewound,
-    AgentSafetyRuleSwitches rules) {
+    Safeguards safeguards) {
 
   ObservedServer server() {
     return facts.server();

@@ -7,6 +7,7 @@ import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.cluster.Verdict;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.util.List;
 import java.util.Optional;
@@ -31,21 +32,21 @@ public final class FailureDetector {
   private final int managers;
   private final Times times;
   private final MonoTime now;
-  private final FailureDetectorSafetyRuleSwitches rules;
+  private final Safeguards safeguards;
 
   public FailureDetector(
       SortedMap<NodeId, NodeObservations> sights, int managers, Times times, MonoTime now) {
-    this(sights, managers, times, now, FailureDetectorSafetyRuleSwitches.ALL);
+    this(sights, managers, times, now, Safeguards.ALL);
   }
 
-  /** Creates a detector with some safety rules off, which only the simulator does. */
+  /** Creates a detector with some safeguards off, which only the simulator does. */
   public FailureDetector(
       SortedMap<NodeId, NodeObservations> sights,
       int managers,
       Times times,
       MonoTime now,
-      FailureDetectorSafetyRuleSwitches rules) {
-    this.rules = rules;
+      Safeguards safeguards) {
+    this.safeguards = safeguards;
     this.sights = sights;
     this.managers = managers;
     this.times = times;
@@ -193,7 +194,7 @@ public final class FailureDetector {
   }
 
   private ObservationsByOthers witnesses(NodeId suspect, MonoTime since) {
-    return new ObservationsByOthers(sights, suspect, times, now, since, managers, rules);
+    return new ObservationsByOthers(sights, suspect, times, now, since, managers, safeguards);
   }
 
   private Observation byAgent(NodeId node, NodeObservations sight, Seen seen) {

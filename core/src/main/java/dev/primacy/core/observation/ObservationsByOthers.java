@@ -1,11 +1,17 @@
 package dev.primacy.core.observation;
 
+import static dev.primacy.core.safeguard.Safeguard.ALIVE_IF_ONE_MANAGER_CONNECTS;
+import static dev.primacy.core.safeguard.Safeguard.ALIVE_IF_STANDBY_CONNECTS;
+import static dev.primacy.core.safeguard.Safeguard.ALIVE_IF_STANDBY_RECEIVES;
+import static dev.primacy.core.safeguard.Safeguard.UNREACHABLE_NEEDS_MAJORITY;
+
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Observation;
 import dev.primacy.core.cluster.Observation.Seen;
 import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.ProbeResult.Answer;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +34,7 @@ final class ObservationsByOthers {
   private final MonoTime since;
   private final List<ProbeResult> probes;
   private final int managers;
-  private final FailureDetectorSafetyRuleSwitches rules;
+  private final Safeguards safeguards;
 
   ObservationsByOthers(
       SortedMap<NodeId, NodeObservations> sights,
@@ -37,9 +43,9 @@ final class ObservationsByOthers {
       MonoTime now,
       MonoTime since,
       int managers,
-      FailureDetectorSafetyRuleSwitches rules) {
+      Safeguards safeguards) {
     this.managers = managers;
-    this.rules = rules;
+    this.safeguards = safeguards;
     this.sights = sights;
     this.suspect = suspect;
     this.times = times;
@@ -49,7 +55,8 @@ final class ObservationsByOthers {
   }
 
   boolean anyManagerWasAnswered() {
-    return rules.oneAnswerSuffices() && probes.stream().anyMatch(p -> p.answer().isSignOfLife());
+    return safeguards.isOn(ALIVE_IF_ONE_MANAGER_CONNECTS)
+        && probes.stream().anyMatch(p -> p.answer().isSignOfLife());
   }
 
   /**
@@ -81,7 +88,7 @@ final class ObservationsByOthers {
   }
 
   private boolean areMost(long some) {
-    return some * 2 > managers || (some > 0 && !rules.majorityNeeded());
+    return some * 2 > managers || (some > 0 && safeguards.isOff(UNREACHABLE_NEEDS_MAJORITY));
   }
 
   /**
@@ -131,11 +138,13 @@ final class ObservationsByOthers {
    * standby that was frozen may only now read messages that a dead primary sent earlier.
    */
   private boolean hears(NodeObservations standby) {
-    return rules.streamCounts() && standby.heardUpstreamAt().filter(this::isRecent).isPresent();
+    return safeguards.isOn(ALIVE_IF_STANDBY_RECEIVES)
+        && standby.heardUpstreamAt().filter(this::isRecent).isPresent();
   }
 
   private boolean reaches(NodeObservations standby) {
-    return rules.standbysAsk() && asked(standby).filter(a -> a.answer().isSignOfLife()).isPresent();
+    return safeguards.isOn(ALIVE_IF_STANDBY_CONNECTS)
+        && asked(standby).filter(a -> a.answer().isSignOfLife()).isPresent();
   }
 
   private Optional<ProbeResult.Asked> asked(NodeObservations standby) {

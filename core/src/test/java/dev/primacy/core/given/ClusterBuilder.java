@@ -20,7 +20,6 @@ import dev.primacy.core.cluster.SyncStandbyGrant;
 import dev.primacy.core.cluster.Timeline;
 import dev.primacy.core.cluster.Verdict;
 import dev.primacy.core.decision.ClusterView;
-import dev.primacy.core.decision.ManagerSafetyRuleSwitches;
 import dev.primacy.core.node.ObservedServer;
 import java.util.ArrayList;
 import java.util.List;
@@ -364,12 +363,6 @@ public final class ClusterBuilder {
   /** Changes the parts of the view that are neither in the record nor in the reports. */
   public ClusterBuilder given(Consumer<ViewBuilder> change) {
     change.accept(view);
-    return this;
-  }
-
-  /** Sets the managers' safety rules, for example with one of them off. */
-  public ClusterBuilder rules(ManagerSafetyRuleSwitches rules) {
-    view.rules(rules);
     return this;
   }
 

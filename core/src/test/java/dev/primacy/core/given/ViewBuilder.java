@@ -9,12 +9,12 @@ import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.SyncStandbyGrant;
 import dev.primacy.core.cluster.Verdict;
 import dev.primacy.core.decision.ClusterView;
-import dev.primacy.core.decision.ManagerSafetyRuleSwitches;
 import dev.primacy.core.decision.PoolerPause;
 import dev.primacy.core.decision.UnacknowledgedWal;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.ProbeResult.Answer;
 import dev.primacy.core.observation.VerdictWithEvidence;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,7 +44,6 @@ public final class ViewBuilder {
   private final SortedMap<NodeId, MonoTime> leaseEnds = new TreeMap<>();
   private final SortedMap<SyncStandbyGrant, Position> acknowledged = new TreeMap<>();
   private final List<Consumer<Sights>> reports = new ArrayList<>();
-  private ManagerSafetyRuleSwitches rules = ManagerSafetyRuleSwitches.ALL;
 
   ViewBuilder() {}
 
@@ -135,10 +134,6 @@ public final class ViewBuilder {
     return this;
   }
 
-  void rules(ManagerSafetyRuleSwitches some) {
-    rules = some;
-  }
-
   void primary(Consumer<PrimaryBuilder> change) {
     change.accept(primary);
   }
@@ -166,7 +161,7 @@ public final class ViewBuilder {
         acknowledged,
         List.of(),
         poolers,
-        rules);
+        Safeguards.ALL);
   }
 
   public ViewBuilder poolers(PoolerPause pause) {

@@ -20,8 +20,7 @@ final class AgentLoopTest {
   private static final long HEARTBEAT = AgentLoop.Pace.DEFAULT.heartbeat().toMillis();
 
   private static SteppedLoop started(Goal goal, ObservedServer server) {
-    SteppedLoop loop =
-        new SteppedLoop(remembering(goal).build(), server, AgentSafetyRuleSwitches.ALL);
+    SteppedLoop loop = new SteppedLoop(remembering(goal).build(), server);
     loop.diary();
     return loop;
   }

@@ -11,6 +11,7 @@ import dev.primacy.core.cluster.SyncStandbyGrant;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.List;
@@ -34,15 +35,13 @@ final class SteppedAgent {
 
   private NodeController controller;
   private MonoTime now = new MonoTime(0);
-  private final AgentSafetyRuleSwitches rules;
 
-  private SteppedAgent(MemoryBuilder memory, AgentSafetyRuleSwitches rules) {
-    this.rules = rules;
+  private SteppedAgent(MemoryBuilder memory) {
     this.controller = controller(memory.build(), Optional.empty(), LIFE);
   }
 
   static SteppedAgent agent(MemoryBuilder memory) {
-    return new SteppedAgent(memory, AgentSafetyRuleSwitches.ALL);
+    return new SteppedAgent(memory);
   }
 
   static MemoryBuilder remembering(Goal goal) {
@@ -83,7 +82,7 @@ final class SteppedAgent {
         lease,
         life,
         NodeController.DATA_PATIENCE,
-        rules);
+        Safeguards.ALL);
   }
 
   /** Ends the process, and starts another one with the same state file. */

@@ -2,6 +2,7 @@ package dev.primacy.core.node;
 
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -28,7 +29,7 @@ final class SteppedLoop {
   private boolean slow;
   private MonoTime reportedAt = now;
 
-  SteppedLoop(AgentMemory memory, ObservedServer server, AgentSafetyRuleSwitches rules) {
+  SteppedLoop(AgentMemory memory, ObservedServer server) {
     facts = SteppedAgent.facts(server).build();
     NodeController controller =
         new NodeController(
@@ -38,7 +39,7 @@ final class SteppedLoop {
             Optional.empty(),
             LIFE,
             NodeController.DATA_PATIENCE,
-            rules);
+            Safeguards.ALL);
     loop = new AgentLoop(controller, AgentLoop.Pace.DEFAULT);
     take(new AgentEvent.TimePassed());
   }

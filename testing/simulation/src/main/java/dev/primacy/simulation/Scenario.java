@@ -2,6 +2,7 @@ package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.node.AgentLoop;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.postgres.SimulatedDurations;
 import java.time.Duration;
 import java.util.List;
@@ -23,7 +24,7 @@ record Scenario(
     int managers,
     Policy policy,
     SimulatedDurations pace,
-    ProtocolSafetyRuleSwitches rules,
+    Safeguards safeguards,
     long latency,
     double loss,
     long fsync,

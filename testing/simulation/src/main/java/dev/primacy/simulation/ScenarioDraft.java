@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.Policy.Automation;
 import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.engine.Dice;
 import dev.primacy.simulation.postgres.SimulatedDurations;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
@@ -38,7 +39,7 @@ final class ScenarioDraft {
   private long promotion;
   private long retry;
   private long senderTimeout;
-  private ProtocolSafetyRuleSwitches rules = ProtocolSafetyRuleSwitches.ALL;
+  private Safeguards safeguards = Safeguards.ALL;
   private double loss;
   private long heartbeat;
   private long unawareFor;
@@ -179,8 +180,8 @@ final class ScenarioDraft {
     return new Policy.Lease(Duration.ofMillis(millis), Duration.ofMillis(millis / 10 + 5));
   }
 
-  ScenarioDraft rules(ProtocolSafetyRuleSwitches some) {
-    rules = some;
+  ScenarioDraft safeguards(Safeguards some) {
+    safeguards = some;
     return this;
   }
 
@@ -307,7 +308,7 @@ final class ScenarioDraft {
             budget,
             isolationLimit),
         pace(),
-        rules,
+        safeguards,
         dice.between(100, 1000),
         loss,
         dice.between(100, 2000),

@@ -63,7 +63,7 @@ final class SimulatedAgentProcess {
             agent.leaseFile(),
             life,
             Scenario.DATA_PATIENCE,
-            world.scenario().rules().node());
+            world.scenario().safeguards());
     this.loop = new AgentLoop(controller, world.scenario().agentPace());
   }
 

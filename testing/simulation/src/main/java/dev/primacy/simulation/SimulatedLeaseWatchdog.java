@@ -1,5 +1,7 @@
 package dev.primacy.simulation;
 
+import static dev.primacy.core.safeguard.Safeguard.STOP_AT_LEASE_EXPIRY;
+
 import dev.primacy.core.node.Lease;
 import dev.primacy.simulation.engine.SimulatedProcess;
 import java.util.Optional;
@@ -49,7 +51,7 @@ final class SimulatedLeaseWatchdog {
   }
 
   private void endServerIfOver() {
-    if (isOver() && world.scenario().rules().node().leaseEnds()) {
+    if (isOver() && world.scenario().safeguards().isOn(STOP_AT_LEASE_EXPIRY)) {
       world.trace().say(() -> "the lease of " + agent.node() + " is over");
       agent.host().quit();
       process.later(AGAIN, this::endServerIfOver);

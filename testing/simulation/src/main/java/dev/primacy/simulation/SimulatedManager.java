@@ -1,5 +1,7 @@
 package dev.primacy.simulation;
 
+import static dev.primacy.core.safeguard.Safeguard.ORDER_CARRIES_RECORD;
+
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Position;
@@ -274,7 +276,7 @@ final class SimulatedManager {
       }
       case ControllerOutput.Send(NodeId node, var goal, var record) -> {
         boolean brings =
-            world.scenario().rules().shell().recordWithOrder() || world.dice().chance(0.3);
+            world.scenario().safeguards().isOn(ORDER_CARRIES_RECORD) || world.dice().chance(0.3);
         Order order = brings ? goal.with(world.records().copyOf(record)) : goal;
         world.ordered(node, order);
         world.agent(node).order(this, order);

@@ -1,5 +1,8 @@
 package dev.primacy.simulation;
 
+import static dev.primacy.core.safeguard.Safeguard.RECOVERY_FENCES_OLD_MANAGERS;
+import static dev.primacy.core.safeguard.Safeguard.RECOVERY_WAITS_FOR_MISSING_NODES;
+
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
@@ -10,8 +13,8 @@ import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.Order;
 import dev.primacy.core.recovery.ClusterRecoverySource;
 import dev.primacy.core.recovery.RecoveryPlan;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
-import dev.primacy.simulation.ProtocolSafetyRuleSwitches.ShellRules;
 import dev.primacy.simulation.postgres.SimulatedServer;
 import java.util.List;
 import java.util.Optional;
@@ -26,12 +29,12 @@ final class SimulatedManagerDirectoryLoss {
   private static final long LONGEST_ROUND = 400_000;
 
   private final World world;
-  private final ShellRules rules;
+  private final Safeguards safeguards;
   private RecoveryGeneration generation = RecoveryGeneration.FIRST;
 
   SimulatedManagerDirectoryLoss(World world) {
     this.world = world;
-    this.rules = world.scenario().rules().shell();
+    this.safeguards = world.scenario().safeguards();
   }
 
   void begin() {
@@ -56,7 +59,7 @@ final class SimulatedManagerDirectoryLoss {
   private void pledge() {
     List<ClusterRecoverySource> heard = testimonies();
     generation = RecoveryPlan.nextGeneration(heard, world.dice().between(0, 1000));
-    if (rules.recoverAfterPledge()) {
+    if (safeguards.isOn(RECOVERY_FENCES_OLD_MANAGERS)) {
       for (ClusterRecoverySource each : heard) {
         world
             .clock()
@@ -72,7 +75,7 @@ final class SimulatedManagerDirectoryLoss {
     Optional<RecoveryPlan> plan =
         RecoveryPlan.of(testimonies().stream().filter(this::isPledged).toList());
     List<NodeId> gone = plan.map(this::givenUp).orElse(List.of());
-    if (plan.isPresent() && !rules.missingMayKnowMore()) {
+    if (plan.isPresent() && safeguards.isOff(RECOVERY_WAITS_FOR_MISSING_NODES)) {
       world.recover(new RecoverCluster(plan.get().record(), generation, List.of()));
     } else if (plan.filter(p -> p.isPossible(gone)).isPresent()) {
       world.recover(plan.get().entry(gone, generation));
@@ -100,7 +103,7 @@ final class SimulatedManagerDirectoryLoss {
   }
 
   private boolean isPledged(ClusterRecoverySource testimony) {
-    return !rules.recoverAfterPledge()
+    return safeguards.isOff(RECOVERY_FENCES_OLD_MANAGERS)
         || testimony.report().memory().accepted().generation().equals(generation);
   }
 

@@ -1,5 +1,7 @@
 package dev.primacy.simulation;
 
+import static dev.primacy.core.safeguard.Safeguard.COMMAND_BOUND_TO_TERM;
+
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
@@ -132,10 +134,10 @@ final class SimulatedRaftLog {
 
   /**
    * Appends a change late. A change enters the log in a later term than it was decided in only
-   * through a leader that was elected again. The safety rule refuses it.
+   * through a leader that was elected again. The safeguard refuses it.
    */
   private void appendLate(InCluster change, boolean inItsTerm) {
-    if (!lost && (inItsTerm || !world.scenario().rules().shell().inTheTermItWasDecided())) {
+    if (!lost && (inItsTerm || world.scenario().safeguards().isOff(COMMAND_BOUND_TO_TERM))) {
       append(change);
     }
   }
@@ -212,7 +214,7 @@ final class SimulatedRaftLog {
     AllClusters after =
         change == null
             ? before
-            : before.apply(new Entry(change, 0), index, world.scenario().rules().log()).states();
+            : before.apply(new Entry(change, 0), index, world.scenario().safeguards()).states();
     states.add(after);
     if (change instanceof InCluster in) {
       world.appended(before.find(CLUSTER).orElseThrow(), in, state());

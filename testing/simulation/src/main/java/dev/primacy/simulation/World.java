@@ -13,6 +13,7 @@ import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.Order;
 import dev.primacy.core.observation.NodeHighWaterMark;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.engine.Clockwork;
 import dev.primacy.simulation.engine.Dice;
 import dev.primacy.simulation.engine.Trace;
@@ -69,7 +70,7 @@ final class World implements GlobalObserver {
               network,
               this,
               scenario.pace(),
-              scenario.rules().host());
+              scenario.safeguards());
       network.add(host);
       agents.put(host.id(), new SimulatedAgent(this, host));
     }
@@ -94,9 +95,8 @@ final class World implements GlobalObserver {
   }
 
   Controller newController(int applied, SortedMap<NodeId, NodeHighWaterMark> remembered) {
-    ProtocolSafetyRuleSwitches rules = scenario.rules();
-    return new Controller(
-        raft.stateAt(applied), scenario.managers(), remembered, rules.manager(), rules.detector());
+    Safeguards safeguards = scenario.safeguards();
+    return new Controller(raft.stateAt(applied), scenario.managers(), remembered, safeguards);
   }
 
   /** Lets a new group of managers take the cluster over. */

@@ -2,6 +2,8 @@ package dev.primacy.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.core.safeguard.Safeguards;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,17 +19,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Switches off one safety rule of the production code at a time. A seed that passes with all safety
- * rules must then break an invariant. Without such a seed, nothing shows that the safety rule is
+ * Switches off one safeguard of the production code at a time. A seed that passes with all
+ * safeguards must then break an invariant. Without such a seed, nothing shows that the safeguard is
  * necessary.
  *
- * <p>Random scenarios ({@link CanaryWorlds}) find each missing safety rule except {@code
- * node.rebuiltForgets}, which needs a scripted schedule ({@link ScriptedCanaryTest}). A copy is
+ * <p>Random scenarios ({@link CanaryWorlds}) find each missing safeguard except {@code
+ * REBUILD_VOIDS_GRANTS}, which needs a scripted schedule ({@link ScriptedCanaryTest}). A copy is
  * made from a primary that holds all that was acknowledged before. So the copy holds less only if
  * that primary is restored from a backup meanwhile.
  *
- * <p>Two are noticed only because a cluster does not recover: without {@code host.cleanHistories}
- * and {@code manager.neverTakenCounts}, no data is lost.
+ * <p>Two are noticed only because a cluster does not recover: without {@code
+ * DELETE_STALE_HISTORY_FILES} and {@code UNUSED_GRANT_COUNTS}, no data is lost.
  */
 @ExtendWith(LowestPriority.class)
 final class CanaryTest {
@@ -35,110 +37,122 @@ final class CanaryTest {
   private static final long SEEDS = 5000;
 
   // Where the longest searches ended last time. If the world changes, they search on from there.
-  private static final Map<String, Long> FIRST_SEEDS =
+  private static final Map<Safeguard, Long> FIRST_SEEDS =
       Map.ofEntries(
-          Map.entry("detector.majorityNeeded", 450L),
-          Map.entry("host.oneStreamEach", 1625L),
-          Map.entry("host.proveLoaded", 425L),
-          Map.entry("manager.fenceAsked", 1190L),
-          Map.entry("manager.floor", 761L),
-          Map.entry("manager.leaseProven", 3538L),
-          Map.entry("manager.neverTakenCounts", 141L),
-          Map.entry("manager.pendingRulesCount", 410L),
-          Map.entry("manager.vouching", 222L),
-          Map.entry("node.attachCheck", 1713L),
-          Map.entry("node.promoteOncePerEpoch", 4005L),
-          Map.entry("shell.inTheTermItWasDecided", 543L),
-          Map.entry("shell.missingMayKnowMore", 797L),
-          Map.entry("shell.recoverAfterPledge", 686L));
+          Map.entry(Safeguard.UNREACHABLE_NEEDS_MAJORITY, 450L),
+          Map.entry(Safeguard.ONE_STREAM_PER_STANDBY, 1625L),
+          Map.entry(Safeguard.PROVE_RULE_LOADED, 425L),
+          Map.entry(Safeguard.FENCE_BEFORE_CHOICE, 1190L),
+          Map.entry(Safeguard.ASYNC_FLOOR, 761L),
+          Map.entry(Safeguard.LEASE_NEEDS_PROVEN_LEADER, 3538L),
+          Map.entry(Safeguard.UNUSED_GRANT_COUNTS, 141L),
+          Map.entry(Safeguard.PROVE_PENDING_RULES, 410L),
+          Map.entry(Safeguard.STANDBY_DATA_INTACT, 222L),
+          Map.entry(Safeguard.CHECK_HISTORY_BEFORE_ATTACH, 1713L),
+          Map.entry(Safeguard.PROMOTE_ONCE_PER_EPOCH, 4005L),
+          Map.entry(Safeguard.COMMAND_BOUND_TO_TERM, 543L),
+          Map.entry(Safeguard.RECOVERY_WAITS_FOR_MISSING_NODES, 797L),
+          Map.entry(Safeguard.RECOVERY_FENCES_OLD_MANAGERS, 686L));
 
-  // Several safety rules share a world.
-  private static final Map<Scenario, SimulationResult> WITH_ALL_RULES = new ConcurrentHashMap<>();
+  // Several safeguards share a world.
+  private static final Map<Scenario, SimulationResult> WITH_ALL_SAFEGUARDS =
+      new ConcurrentHashMap<>();
 
   /**
    * If managers forget while hosts are restored from backups, more invariants break than this
-   * safety rule protects. Only the invariant that must never break counts as a find.
+   * safeguard protects. Only the invariant that must never break counts as a find.
    */
-  private static final Map<String, String> BEYOND_THE_PROMISE =
-      Map.of("node.attachCheck", "NobodyAcknowledgesWhatItLacks");
+  private static final Map<Safeguard, String> BEYOND_THE_PROMISE =
+      Map.of(Safeguard.CHECK_HISTORY_BEFORE_ATTACH, "NobodyAcknowledgesWhatItLacks");
 
   /**
-   * Other safety rules nearly always cover these: random schedules find the absence of {@code
-   * node.promoteNotBelowChoice} once in 3,000 seeds, and that of {@code node.ruleBeforeMarker}
+   * Other safeguards nearly always cover these: random schedules find the absence of {@code
+   * PROMOTE_NEEDS_CHOSEN_POSITION} once in 3,000 seeds, and that of {@code RULE_BEFORE_MARKER}
    * never. The unit tests of {@code NodeController} fail without them.
    */
-  private static final List<String> UNIT_TESTED =
-      List.of("node.promoteNotBelowChoice", "node.ruleBeforeMarker");
+  private static final List<Safeguard> UNIT_TESTED =
+      List.of(Safeguard.PROMOTE_NEEDS_CHOSEN_POSITION, Safeguard.RULE_BEFORE_MARKER);
+
+  private static final List<Safeguard> OF_THE_DETECTOR =
+      List.of(
+          Safeguard.ALIVE_IF_ONE_MANAGER_CONNECTS,
+          Safeguard.ALIVE_IF_STANDBY_RECEIVES,
+          Safeguard.ALIVE_IF_STANDBY_CONNECTS,
+          Safeguard.UNREACHABLE_NEEDS_MAJORITY);
 
   @ParameterizedTest
   @MethodSource("worlds")
-  void isMissedWhenItIsTakenOut(String rule) throws InterruptedException {
-    ProtocolSafetyRuleSwitches rules = Switches.allBut(rule);
+  void isMissedWhenItIsTakenOut(Safeguard safeguard) throws InterruptedException {
+    Safeguards safeguards = Safeguards.allBut(safeguard);
     Search.Findings found =
-        new Search(seed -> missing(rule, rules, seed), true)
-            .over(FIRST_SEEDS.getOrDefault(rule, 1L), SEEDS);
-    assertThat(found.failed()).as("nothing broke without " + rule).isNotEmpty();
+        new Search(seed -> missing(safeguard, safeguards, seed), true)
+            .over(FIRST_SEEDS.getOrDefault(safeguard, 1L), SEEDS);
+    assertThat(found.failed()).as("nothing broke without " + safeguard).isNotEmpty();
     SimulationResult.Failed first = found.failed().getFirst();
     System.out.printf(
-        "%-32s seed %4d, %5.1f s: %s%n", rule, first.seed(), found.seconds(), first.invariant());
+        "%-32s seed %4d, %5.1f s: %s%n",
+        safeguard, first.seed(), found.seconds(), first.invariant());
   }
 
-  /** Fails if this safety rule alone makes the difference. */
-  private static SimulationResult missing(
-      String rule, ProtocolSafetyRuleSwitches rules, long seed) {
-    SimulationResult without = Simulation.tryOut(CanaryWorlds.of(rule, seed).rules(rules).build());
+  /** Fails if this safeguard alone makes the difference. */
+  private static SimulationResult missing(Safeguard safeguard, Safeguards safeguards, long seed) {
+    SimulationResult without =
+        Simulation.tryOut(CanaryWorlds.of(safeguard, seed).safeguards(safeguards).build());
     boolean found =
-        isFound(rule, without)
-            && !isByChance(rule, without)
-            && !isFound(rule, Simulation.tryOut(allRules(rule, seed)));
+        isFound(safeguard, without)
+            && !isByChance(safeguard, without)
+            && !isFound(safeguard, Simulation.tryOut(allSafeguards(safeguard, seed)));
     return found ? without : new SimulationResult.Passed(RunStatistics.Numbers.NONE);
   }
 
-  /** Only the detector's rules protect against a needless failover. */
-  private static boolean isByChance(String rule, SimulationResult result) {
-    return !rule.startsWith("detector.")
+  /** Only the detector's safeguards protect against a needless failover. */
+  private static boolean isByChance(Safeguard safeguard, SimulationResult result) {
+    return !OF_THE_DETECTOR.contains(safeguard)
         && result instanceof SimulationResult.Failed failed
         && failed.invariant().equals(ServingPrimariesStay.class.getSimpleName());
   }
 
-  private static boolean isFound(String rule, SimulationResult result) {
+  private static boolean isFound(Safeguard safeguard, SimulationResult result) {
     return result instanceof SimulationResult.Failed failed
-        && BEYOND_THE_PROMISE.getOrDefault(rule, failed.invariant()).equals(failed.invariant());
+        && BEYOND_THE_PROMISE
+            .getOrDefault(safeguard, failed.invariant())
+            .equals(failed.invariant());
   }
 
-  private static Scenario allRules(String rule, long seed) {
-    return CanaryWorlds.of(rule, seed).build();
+  private static Scenario allSafeguards(Safeguard safeguard, long seed) {
+    return CanaryWorlds.of(safeguard, seed).build();
   }
 
-  /** The failure that a canary finds does not occur with all safety rules. */
+  /** The failure that a canary finds does not occur with all safeguards. */
   @ParameterizedTest
   @MethodSource("worlds")
-  void holdsWithAllRules(String rule) throws InterruptedException {
-    Search.Findings found = new Search(seed -> runOnce(allRules(rule, seed)), false).over(1, 100);
+  void holdsWithAllSafeguards(Safeguard safeguard) throws InterruptedException {
+    Search.Findings found =
+        new Search(seed -> runOnce(allSafeguards(safeguard, seed)), false).over(1, 100);
     List<SimulationResult.Failed> failed =
-        found.failed().stream().filter(f -> isFound(rule, f)).toList();
+        found.failed().stream().filter(f -> isFound(safeguard, f)).toList();
     assertThat(failed.stream().map(SimulationResult.Failed::report)).isEmpty();
   }
 
   private static SimulationResult runOnce(Scenario scenario) {
-    return WITH_ALL_RULES.computeIfAbsent(scenario, Simulation::run);
+    return WITH_ALL_SAFEGUARDS.computeIfAbsent(scenario, Simulation::run);
   }
 
-  static SortedSet<String> worlds() {
-    return CanaryWorlds.rules();
+  static SortedSet<Safeguard> worlds() {
+    return CanaryWorlds.safeguards();
   }
 
   @Test
-  void everyRuleHasACanary() {
-    List<String> canaries = new ArrayList<>(CanaryWorlds.rules());
-    canaries.addAll(ScriptedCanaryTest.RULES);
+  void everySafeguardHasACanary() {
+    List<Safeguard> canaries = new ArrayList<>(CanaryWorlds.safeguards());
+    canaries.addAll(ScriptedCanaryTest.SAFEGUARDS);
     canaries.addAll(UNIT_TESTED);
-    assertThat(canaries).containsExactlyInAnyOrderElementsOf(Switches.all());
+    assertThat(canaries).containsExactlyInAnyOrder(Safeguard.values());
   }
 
-  /** The document names each safety rule, and says whether random scenarios find its absence. */
+  /** The document names each safeguard, and says whether random scenarios find its absence. */
   @Test
-  void everyRuleIsInTheDocument() throws IOException {
+  void everySafeguardIsInTheDocument() throws IOException {
     try (Stream<String> lines = Files.lines(Path.of("../../docs/design/safety-rules.md"))) {
       List<String> told =
           lines
@@ -147,9 +161,9 @@ final class CanaryTest {
               .map(cells -> cells[1].replace("`", "") + " " + cells[cells.length - 2])
               .toList();
       List<String> kept = new ArrayList<>();
-      CanaryWorlds.rules().forEach(rule -> kept.add(rule + " drawn"));
-      ScriptedCanaryTest.RULES.forEach(rule -> kept.add(rule + " written"));
-      UNIT_TESTED.forEach(rule -> kept.add(rule + " unit"));
+      CanaryWorlds.safeguards().forEach(safeguard -> kept.add(safeguard + " drawn"));
+      ScriptedCanaryTest.SAFEGUARDS.forEach(safeguard -> kept.add(safeguard + " written"));
+      UNIT_TESTED.forEach(safeguard -> kept.add(safeguard + " unit"));
       assertThat(told).containsExactlyInAnyOrderElementsOf(kept);
     }
   }

@@ -6,29 +6,31 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.primacy.core.cluster.Epoch;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Operation;
+import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.core.safeguard.Safeguards;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests safety rules that matter only after two others have failed. Their schedules are too long
- * for random scenarios, so each is scripted. It must pass with all safety rules and break an
- * invariant without the tested one.
+ * Tests safeguards that matter only after two others have failed. Their schedules are too long for
+ * random scenarios, so each is scripted. It must pass with all safeguards and break an invariant
+ * without the tested one.
  */
 final class ScriptedCanaryTest {
 
-  static final List<String> RULES = List.of("node.rebuiltForgets");
+  static final List<Safeguard> SAFEGUARDS = List.of(Safeguard.REBUILD_VOIDS_GRANTS);
 
-  private static Stage three(ProtocolSafetyRuleSwitches rules) {
-    return new Stage(rules, 3, 2);
+  private static Stage three(Safeguards safeguards) {
+    return new Stage(safeguards, 3, 2);
   }
 
   /** A copied node vouches for no commit that it acknowledged with its former data. */
   @Test
   void copiedNodeIsNoProof() {
-    Stage holds = three(ProtocolSafetyRuleSwitches.ALL);
+    Stage holds = three(Safeguards.ALL);
     copiedFromASourceThatWasSetBack(holds);
     assertThat(holds.state().epoch()).as("it waits for an operator").isEqualTo(new Epoch(2));
-    Stage breaks = three(Switches.allBut("node.rebuiltForgets"));
+    Stage breaks = three(Safeguards.allBut(Safeguard.REBUILD_VOIDS_GRANTS));
     assertThatThrownBy(() -> copiedFromASourceThatWasSetBack(breaks))
         .isInstanceOf(InvariantViolation.class)
         .hasMessageContaining("lacks the acknowledged commits");
@@ -39,12 +41,12 @@ final class ScriptedCanaryTest {
    */
   @Test
   void strangerIsNoProof() {
-    Stage holds = new Stage(ProtocolSafetyRuleSwitches.ALL, 3, 1);
+    Stage holds = new Stage(Safeguards.ALL, 3, 1);
     acknowledgedByAStranger(holds);
     assertThat(holds.state().operation())
         .as("it waits for an operator")
         .isInstanceOf(Operation.ChoosingPrimary.class);
-    Stage breaks = new Stage(Switches.allBut("manager.acknowledgedIsHeld"), 3, 1);
+    Stage breaks = new Stage(Safeguards.allBut(Safeguard.STANDBY_HOLDS_ACKNOWLEDGED), 3, 1);
     assertThatThrownBy(() -> acknowledgedByAStranger(breaks))
         .isInstanceOf(InvariantViolation.class)
         .hasMessageContaining("lacks the acknowledged commits");

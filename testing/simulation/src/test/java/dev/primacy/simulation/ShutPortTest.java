@@ -5,13 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Operation;
 import dev.primacy.core.cluster.Verdict;
+import dev.primacy.core.safeguard.Safeguards;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests a failover to a node whose PostgreSQL port a firewall shuts. */
 final class ShutPortTest {
 
-  private final Stage stage = new Stage(ProtocolSafetyRuleSwitches.ALL, 3, 1);
+  private final Stage stage = new Stage(Safeguards.ALL, 3, 1);
 
   private NodeId failOver() {
     stage.commits(5);

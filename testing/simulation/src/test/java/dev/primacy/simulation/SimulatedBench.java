@@ -7,6 +7,7 @@ import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.node.ContractWorld;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalServer;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.engine.Clockwork;
 import dev.primacy.simulation.engine.Dice;
 import dev.primacy.simulation.engine.Trace;
@@ -16,7 +17,6 @@ import dev.primacy.simulation.postgres.SimulatedDurations;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedReplayBlockReason;
 import dev.primacy.simulation.postgres.SimulatedServer;
-import dev.primacy.simulation.postgres.SimulatedServerSafetyRuleSwitches;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -69,7 +69,7 @@ final class SimulatedBench implements ContractWorld {
               network,
               GlobalObserver.BLIND,
               PACE,
-              SimulatedServerSafetyRuleSwitches.ALL);
+              Safeguards.ALL);
       network.add(host);
       hosts.put(node, host);
       servers.put(node, new SimulatedServer(host));

@@ -6,6 +6,7 @@ import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Operation;
 import dev.primacy.core.cluster.Reign;
 import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.safeguard.Safeguards;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -28,10 +29,15 @@ final class Stage {
    *
    * @param required number of standbys that must confirm each commit; it is never lowered
    */
-  Stage(ProtocolSafetyRuleSwitches rules, int nodes, int required) {
+  Stage(Safeguards safeguards, int nodes, int required) {
     // Slow agents leave time to intervene between two of their steps.
     this(
-        ScenarioDraft.tight(1).nodes(nodes).required(required).actsInMillis(5).rules(rules).build(),
+        ScenarioDraft.tight(1)
+            .nodes(nodes)
+            .required(required)
+            .actsInMillis(5)
+            .safeguards(safeguards)
+            .build(),
         200);
   }
 

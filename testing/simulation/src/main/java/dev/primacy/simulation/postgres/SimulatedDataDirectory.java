@@ -1,10 +1,13 @@
 package dev.primacy.simulation.postgres;
 
+import static dev.primacy.core.safeguard.Safeguard.TIMELINE_IDS;
+
 import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.Timeline;
 import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.engine.Dice;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -102,9 +105,9 @@ final class SimulatedDataDirectory {
    * The timeline that a promotion would begin now: the next number without a history file. A
    * timeline that was begun by hand gets a random id.
    */
-  Timeline timelineAfterPromotion(Dice dice, SimulatedServerSafetyRuleSwitches rules) {
+  Timeline timelineAfterPromotion(Dice dice, Safeguards safeguards) {
     int number = newestTimeline() + 1;
-    if (!rules.timelineIds()) {
+    if (safeguards.isOff(TIMELINE_IDS)) {
       return new Timeline(number, number);
     }
     return next.filter(planned -> planned.number() == number)

@@ -1,5 +1,13 @@
 package dev.primacy.simulation.postgres;
 
+import static dev.primacy.core.safeguard.Safeguard.DELETE_STALE_HISTORY_FILES;
+import static dev.primacy.core.safeguard.Safeguard.DETACH_ENDS_WAL_RECEIVER;
+import static dev.primacy.core.safeguard.Safeguard.MARKER_NEEDS_ACKNOWLEDGEMENT;
+import static dev.primacy.core.safeguard.Safeguard.PROVE_RULE_LOADED;
+import static dev.primacy.core.safeguard.Safeguard.SENTINEL_RULE_ON_STANDBY;
+import static dev.primacy.core.safeguard.Safeguard.START_AS_STANDBY;
+import static dev.primacy.core.safeguard.Safeguard.TIMELINE_NUMBER_IS_EPOCH;
+
 import dev.primacy.core.cluster.Timeline;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalEffect.Attach;
@@ -90,16 +98,18 @@ final class SimulatedEffectSteps {
               if (host.instance() != null) {
                 return Outcome.DONE;
               }
-              if (host.rules().cleanHistories()) {
+              if (host.safeguards().isOn(DELETE_STALE_HISTORY_FILES)) {
                 disk.histories.tailMap(disk.written.timeline().number(), false).clear();
                 disk.next = Optional.empty();
               }
               disk.upstream = Optional.empty();
               disk.archive = Optional.empty();
-              if (host.rules().startAsStandby() || !disk.wasPrimary) {
+              if (host.safeguards().isOn(START_AS_STANDBY) || !disk.wasPrimary) {
                 disk.standbySignal = true;
                 disk.names =
-                    host.rules().sentinel() ? SimulatedSyncStandbyNames.SENTINEL : disk.names;
+                    host.safeguards().isOn(SENTINEL_RULE_ON_STANDBY)
+                        ? SimulatedSyncStandbyNames.SENTINEL
+                        : disk.names;
               } else {
                 disk.standbySignal = false;
               }
@@ -156,14 +166,14 @@ final class SimulatedEffectSteps {
             }),
         () ->
             onStandby(standby -> {
-              if (host.rules().endReceiver()) {
+              if (host.safeguards().isOn(DETACH_ENDS_WAL_RECEIVER)) {
                 standby.recovery().endReceiver();
               }
               return Outcome.DONE;
             }),
         () ->
             until(() ->
-                !host.rules().endReceiver()
+                host.safeguards().isOff(DETACH_ENDS_WAL_RECEIVER)
                     || host.running().filter(i -> i.recovery().receiver().isPresent()).isEmpty()));
   }
 
@@ -242,7 +252,7 @@ final class SimulatedEffectSteps {
   }
 
   private void writeNeutralHistories(SimulatedDataDirectory disk, int wanted) {
-    if (!host.rules().neutralHistories()) {
+    if (host.safeguards().isOff(TIMELINE_NUMBER_IS_EPOCH)) {
       return;
     }
     for (int t = disk.written.timeline().number() + 1; t < wanted; t++) {
@@ -259,7 +269,7 @@ final class SimulatedEffectSteps {
     boolean replace =
         names.required() > 1
             && server.loadedNames().filter(known -> !isHigherNumber(known, names)).isEmpty();
-    boolean prove = host.rules().proveLoaded();
+    boolean prove = host.safeguards().isOn(PROVE_RULE_LOADED);
     return List.of(
         () ->
             onPrimary(primary -> {
@@ -312,7 +322,7 @@ final class SimulatedEffectSteps {
             primary.commit(
                 new SimulatedWalRecordPayload.Marker(effect.epoch()),
                 () -> server.markerAcknowledged(effect.epoch(), life));
-            if (!host.rules().markerAcknowledged()) {
+            if (host.safeguards().isOff(MARKER_NEEDS_ACKNOWLEDGEMENT)) {
               server.markerAcknowledged(effect.epoch(), life);
             }
           }

@@ -1,6 +1,7 @@
 package dev.primacy.simulation.postgres;
 
 import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.engine.Clockwork;
 import dev.primacy.simulation.engine.Dice;
 import dev.primacy.simulation.engine.Trace;
@@ -18,7 +19,7 @@ public final class SimulatedHost {
   private final SimulatedServerNetwork near;
   private final GlobalObserver witness;
   private final SimulatedDurations pace;
-  private final SimulatedServerSafetyRuleSwitches rules;
+  private final Safeguards safeguards;
 
   /** How a running server reacts to a new connection. */
   public enum Door {
@@ -51,7 +52,7 @@ public final class SimulatedHost {
       SimulatedServerNetwork near,
       GlobalObserver witness,
       SimulatedDurations pace,
-      SimulatedServerSafetyRuleSwitches rules) {
+      Safeguards safeguards) {
     this.id = id;
     this.clock = clock;
     this.dice = dice;
@@ -59,7 +60,7 @@ public final class SimulatedHost {
     this.near = near;
     this.witness = witness;
     this.pace = pace;
-    this.rules = rules;
+    this.safeguards = safeguards;
   }
 
   public NodeId id() {
@@ -396,8 +397,8 @@ public final class SimulatedHost {
     return pace;
   }
 
-  SimulatedServerSafetyRuleSwitches rules() {
-    return rules;
+  Safeguards safeguards() {
+    return safeguards;
   }
 
   @Override

@@ -185,7 +185,7 @@ final class SimulatedInstance {
   /** Continues as a primary, on a timeline with the next number that no history file takes. */
   SimulatedWalRecord leaveRecovery() {
     recovery.endReceiver();
-    Timeline timeline = disk.timelineAfterPromotion(host.dice(), host.rules());
+    Timeline timeline = disk.timelineAfterPromotion(host.dice(), host.safeguards());
     SimulatedWalRecord first =
         disk.written.followedBy(new SimulatedWalRecordPayload.Promotion(), timeline);
     disk.written = first;

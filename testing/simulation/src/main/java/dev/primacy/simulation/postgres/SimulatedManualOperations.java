@@ -1,5 +1,7 @@
 package dev.primacy.simulation.postgres;
 
+import static dev.primacy.core.safeguard.Safeguard.SENTINEL_RULE_ON_STANDBY;
+
 import java.util.Optional;
 
 /** Simulates people who act on a server without its agent, for example with {@code pg_ctl}. */
@@ -107,7 +109,8 @@ public final class SimulatedManualOperations {
         .filter(SimulatedInstance::isRecovering)
         .filter(i -> !i.isFrozen())
         .filter(i ->
-            !host.rules().sentinel() || i.disk().names.equals(SimulatedSyncStandbyNames.SENTINEL))
+            host.safeguards().isOff(SENTINEL_RULE_ON_STANDBY)
+                || i.disk().names.equals(SimulatedSyncStandbyNames.SENTINEL))
         .ifPresent(i -> i.recovery().promoteByHand());
   }
 }

@@ -1,5 +1,10 @@
 package dev.primacy.simulation.postgres;
 
+import static dev.primacy.core.safeguard.Safeguard.DEAD_NEEDS_NO_PROCESSES;
+import static dev.primacy.core.safeguard.Safeguard.DETACH_ENDS_WAL_RECEIVER;
+import static dev.primacy.core.safeguard.Safeguard.REPLAY_BEFORE_COUNTING;
+import static dev.primacy.core.safeguard.Safeguard.SENTINEL_RULE_ON_STANDBY;
+
 import dev.primacy.core.cluster.Epoch;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.node.LocalEffect;
@@ -82,7 +87,7 @@ public final class SimulatedServer implements LocalServer {
     SimulatedInstance instance = host.instance();
     if (disk != null
         && instance != null
-        && host.rules().sentinel()
+        && host.safeguards().isOn(SENTINEL_RULE_ON_STANDBY)
         && !disk.names.equals(SimulatedSyncStandbyNames.SENTINEL)) {
       disk.names = SimulatedSyncStandbyNames.SENTINEL;
       instance.reload();
@@ -105,7 +110,7 @@ public final class SimulatedServer implements LocalServer {
     if (disk == null || disk.founding) {
       return nothing();
     }
-    if (instance == null && host.rules().sentinel()) {
+    if (instance == null && host.safeguards().isOn(SENTINEL_RULE_ON_STANDBY)) {
       disk.names = SimulatedSyncStandbyNames.SENTINEL; // in case a person starts and promotes it
     }
     return new LocalFacts(
@@ -159,7 +164,7 @@ public final class SimulatedServer implements LocalServer {
 
   private ObservedServer server(SimulatedDataDirectory disk, @Nullable SimulatedInstance instance) {
     if (instance == null || instance.isOrphaned()) {
-      boolean attached = instance != null && host.rules().seeAttached();
+      boolean attached = instance != null && host.safeguards().isOn(DEAD_NEEDS_NO_PROCESSES);
       return new ObservedServer.Down(attached, instance == null ? disk.cleanEnd : Optional.empty());
     }
     if (!instance.isReady() || instance.isFrozen() || instance.isStopping()) {
@@ -175,7 +180,7 @@ public final class SimulatedServer implements LocalServer {
   private ObservedServer standby(SimulatedDataDirectory disk, SimulatedInstance instance) {
     boolean receiving =
         instance.recovery().receiver().isPresent()
-            && (host.rules().endReceiver() || disk.upstream.isPresent());
+            && (host.safeguards().isOn(DETACH_ENDS_WAL_RECEIVER) || disk.upstream.isPresent());
     Optional<Long> heard =
         instance
             .recovery()
@@ -186,7 +191,9 @@ public final class SimulatedServer implements LocalServer {
     return new ObservedServer.Standby(
         end.position(),
         end.lineage(),
-        !receiving && (instance.recovery().knowsItsEnd() || !host.rules().settle()),
+        !receiving
+            && (instance.recovery().knowsItsEnd()
+                || host.safeguards().isOff(REPLAY_BEFORE_COUNTING)),
         disk.upstream.or(() -> disk.archive.map(_ -> ObservedServer.Upstream.ARCHIVE)),
         receiving,
         heard,

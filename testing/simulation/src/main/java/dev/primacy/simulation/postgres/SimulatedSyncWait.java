@@ -1,5 +1,7 @@
 package dev.primacy.simulation.postgres;
 
+import static dev.primacy.core.safeguard.Safeguard.SETTINGS_ON_COMMAND_LINE;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -37,7 +39,9 @@ final class SimulatedSyncWait {
   }
 
   void flushed(SimulatedWalRecord record, Runnable acknowledged) {
-    boolean waits = server.disk().synchronousCommit || server.host().rules().commandLine();
+    boolean waits =
+        server.disk().synchronousCommit
+            || server.host().safeguards().isOn(SETTINGS_ON_COMMAND_LINE);
     if (!waits || !defined || record.end() <= released) {
       acknowledge(new Waiter(record, acknowledged));
     } else {

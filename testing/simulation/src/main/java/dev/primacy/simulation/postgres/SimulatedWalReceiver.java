@@ -1,5 +1,7 @@
 package dev.primacy.simulation.postgres;
 
+import static dev.primacy.core.safeguard.Safeguard.ONE_STREAM_PER_STANDBY;
+
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.Timeline;
 import dev.primacy.core.node.ObservedServer.Upstream;
@@ -85,7 +87,8 @@ final class SimulatedWalReceiver {
         target.disk().systemId == standby.disk().systemId
             && !theirs.isBelow(ours)
             && fetchHistories(target, ours.number(), theirs.number())
-            && !(standby.host().rules().oneStreamEach() && target.streamsTo(standby.host()));
+            && !(standby.host().safeguards().isOn(ONE_STREAM_PER_STANDBY)
+                && target.streamsTo(standby.host()));
     if (!related) {
       refused(target, "timelines %s and %s".formatted(ours, theirs));
       end();

@@ -1,0 +1,238 @@
+package dev.primacy.core.safeguard;
+
+/**
+ * A check of the protocol that a test can switch off. Such a test, a canary, expects the simulator
+ * to find the damage. This shows that the check is needed, and that the simulator can see the
+ * fault.
+ *
+ * <p>The argument for a safeguard stands beside the code that uses its constant. In production all
+ * are on, so read {@code isOn(...)} there as true and {@code isOff(...)} as false.
+ */
+public enum Safeguard {
+
+  // The replicated record of a cluster.
+
+  /** A command applies only to the revision that its proposer saw. */
+  COMPARE_AND_SET,
+
+  /** At most one node is chosen in an epoch. */
+  ONE_CHOICE_PER_EPOCH,
+
+  /** No grant number is given twice. */
+  UNIQUE_GRANTS,
+
+  /** An operator's statements in a forced failover are valid for one epoch only. */
+  FORCE_LASTS_ONE_EPOCH,
+
+  // The failure detector. These keep a working primary from being replaced.
+
+  /** The primary is alive if it answers a single manager. */
+  ALIVE_IF_ONE_MANAGER_CONNECTS,
+
+  /** The primary is alive if a standby still receives from it. */
+  ALIVE_IF_STANDBY_RECEIVES,
+
+  /** The primary is alive if it answers a standby's agent. */
+  ALIVE_IF_STANDBY_CONNECTS,
+
+  /** The primary is unreachable only if a majority of managers could not reach it. */
+  UNREACHABLE_NEEDS_MAJORITY,
+
+  // The managers' decisions.
+
+  /**
+   * A durability rule becomes active only after W of its standbys have flushed the position that
+   * was read at loading.
+   */
+  BARRIER_BEFORE_ACTIVATION,
+
+  /** Under a durability rule with W = 0, a candidate must hold the WAL from before that rule. */
+  ASYNC_FLOOR,
+
+  /** Fence and completeness need evidence for every durability rule that may be in effect. */
+  PROVE_PENDING_RULES,
+
+  /** Completeness needs evidence for every epoch since the last confirmed one. */
+  PROVE_EVERY_EPOCH,
+
+  /** A standby counts only for grants issued after its data was last wiped, cloned or rewound. */
+  STANDBY_DATA_INTACT,
+
+  /**
+   * A standby also counts for a grant that it never used, because it acknowledged nothing under it.
+   */
+  UNUSED_GRANT_COUNTS,
+
+  /** A former primary is evidence for its own epoch only with the data that it had as primary. */
+  PRIMARY_DATA_INTACT,
+
+  /**
+   * For a later reinstatement, only its epoch marker counts as evidence, not WAL on its timeline.
+   */
+  REINSTATEMENT_NEEDS_MARKER,
+
+  /** A node's position counts only after it has detached under this epoch's BEGIN. */
+  DETACH_BEFORE_COUNTING,
+
+  /** A primary is not reinstated if a higher timeline number has been assigned. */
+  REINSTATE_ON_HIGHEST_TIMELINE,
+
+  /** The chosen node has the highest (timeline, end) of all candidates. */
+  CHOOSE_HIGHEST_POSITION,
+
+  /** Completeness needs its own evidence, even if the old primary is fenced. */
+  COMPLETENESS_BEFORE_CHOICE,
+
+  /** A node is chosen only after every earlier primary is fenced. */
+  FENCE_BEFORE_CHOICE,
+
+  /** A host that was restored to an older state is evidence for nothing. */
+  DETECT_RESTORED_HOST,
+
+  /** A forced failover fences the old primary only if the operator stated that it is down. */
+  FORCE_NEEDS_PRIMARY_DOWN,
+
+  /**
+   * The loss of a forced failover is measured again at CHOOSE, and must not exceed what the
+   * operator accepted.
+   */
+  FORCE_RECHECKS_LOSS,
+
+  /**
+   * A standby counts for a grant only if it holds all WAL that the managers saw acknowledged under
+   * that name.
+   */
+  STANDBY_HOLDS_ACKNOWLEDGED,
+
+  /** A primary that acknowledged commits alone is fenced only after its lease has expired. */
+  WAIT_FOR_LEASE_EXPIRY,
+
+  /** A new leader assumes that a lease was granted just before it became leader. */
+  NEW_LEADER_ASSUMES_LEASE,
+
+  /** A leader grants a lease only if it has proven its leadership since the agent asked. */
+  LEASE_NEEDS_PROVEN_LEADER,
+
+  // The agent's decisions.
+
+  /** The agent refuses every order older than the newest one that it has accepted. */
+  REFUSE_OLDER_ORDERS,
+
+  /**
+   * An agent without a state file refuses orders issued before it enrolled, and does not promote in
+   * the epoch in which it enrols.
+   */
+  REFUSE_ORDERS_BEFORE_ENROLMENT,
+
+  /**
+   * The agent attaches, promotes and rebuilds only for a leader that has proven its leadership
+   * during this incarnation.
+   */
+  ORDER_NEEDS_PROVEN_LEADER,
+
+  /** The agent saves the attempt before it promotes, and never repeats it. */
+  PROMOTE_ONCE_PER_EPOCH,
+
+  /** The agent promotes only a server that holds the position recorded by CHOOSE. */
+  PROMOTE_NEEDS_CHOSEN_POSITION,
+
+  /** The agent loads the first durability rule before it writes the epoch marker. */
+  RULE_BEFORE_MARKER,
+
+  /** No standby streams under a grant while it holds WAL outside the primary's history. */
+  CHECK_HISTORY_BEFORE_ATTACH,
+
+  /** A rebuilt node counts for no grant from before the rebuild. */
+  REBUILD_VOIDS_GRANTS,
+
+  /** A server that may acknowledge commits alone is stopped when its lease expires. */
+  STOP_AT_LEASE_EXPIRY,
+
+  /** A durability rule with W = 0 is loaded only under a lease, if the goal requires one. */
+  ASYNC_RULE_NEEDS_LEASE,
+
+  /** The agent saves its state file before it reports or does anything that depends on it. */
+  SAVE_BEFORE_ACTING,
+
+  /**
+   * The agent reads the server's state again after each change of its state file and each effect,
+   * before it decides or reports anything else.
+   */
+  OBSERVE_AFTER_CHANGE,
+
+  /** The agent waits for a missing data directory before it treats it as lost. */
+  WAIT_FOR_DATA_DIRECTORY,
+
+  // The handling of PostgreSQL. Only the simulated server can switch these off.
+
+  /** Detaching a standby ends its WAL receiver process. Clearing the setting is not enough. */
+  DETACH_ENDS_WAL_RECEIVER,
+
+  /** A server that was a primary starts as a standby. */
+  START_AS_STANDBY,
+
+  /** A durability rule counts as loaded only when every walsender and the checkpointer use it. */
+  PROVE_RULE_LOADED,
+
+  /**
+   * History files reserve the lower numbers, so that a promotion begins the timeline with the
+   * number of its epoch.
+   */
+  TIMELINE_NUMBER_IS_EPOCH,
+
+  /** History files of a failed promotion are deleted before a start. */
+  DELETE_STALE_HISTORY_FILES,
+
+  /** A server counts as dead only when no process is attached to its shared memory. */
+  DEAD_NEEDS_NO_PROCESSES,
+
+  /**
+   * A server that starts as a standby has a rule that no standby can satisfy, so that it
+   * acknowledges nothing if it is promoted by hand.
+   */
+  SENTINEL_RULE_ON_STANDBY,
+
+  /** A WAL position counts only when all local WAL is replayed. */
+  REPLAY_BEFORE_COUNTING,
+
+  /**
+   * A standby's second stream is refused while its first one exists. A real server does not refuse
+   * it: see the notes in docs/design/safety-rules.md.
+   */
+  ONE_STREAM_PER_STANDBY,
+
+  /** The epoch marker counts only when it is acknowledged under the loaded rule. */
+  MARKER_NEEDS_ACKNOWLEDGEMENT,
+
+  /** A timeline is identified by an ID, and not by its number alone. */
+  TIMELINE_IDS,
+
+  /**
+   * Settings on which commits depend are on the server's command line, where ALTER SYSTEM cannot
+   * change them.
+   */
+  SETTINGS_ON_COMMAND_LINE,
+
+  // The code around the Raft log. Only the simulated managers can switch these off.
+
+  /**
+   * A command is void if it enters the log in another Raft term than the one in which its leader
+   * decided it.
+   */
+  COMMAND_BOUND_TO_TERM,
+
+  /** Each order carries the cluster's record that it was derived from. */
+  ORDER_CARRIES_RECORD,
+
+  /**
+   * Managers that lost the record recover it from agents only after these have promised to obey no
+   * older managers.
+   */
+  RECOVERY_FENCES_OLD_MANAGERS,
+
+  /**
+   * The record is recovered without some nodes only if these cannot know anything relevant, or were
+   * given up.
+   */
+  RECOVERY_WAITS_FOR_MISSING_NODES,
+}
