@@ -2,22 +2,29 @@
 # CONTRIBUTING.md shows the command behind each target.
 
 MVN ?= mvn -B
-ONE  = -Dsurefire.failIfNoSpecifiedTests=false
+ONE  = -Dsurefire.failIfNoSpecifiedTests=false -Dmaven.test.redirectTestOutputToFile=false
 
 .DEFAULT_GOAL := help
-.PHONY: help build test it simulate fuzz approve format check demo
+.PHONY: help test verify full it packages simulate fuzz approve format check demo
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "  %-10s%s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-build: ## compile, lint, fast tests, jars
-	$(MVN) verify -DskipITs
-
-test: ## fast tests only
+test: ## unit tests and the simulator
 	$(MVN) test
 
-it: ## everything, on real PostgreSQL
+verify: ## the same, and real failovers on PostgreSQL
 	$(MVN) verify
+
+full: ## all checks and tests; needs root and the tools of .ci/tools
+	$(MVN) clean verify -Pfull
+
+it: ## one integration test (IN=agent TEST=PromotingIT)
+	$(MVN) -pl $(IN) -am verify -Dtest=none $(ONE) -Dit.test='$(TEST)' -Dit.tags='(any() | none())' \
+	  -Dfailsafe.failIfNoSpecifiedTests=false $(if $(findstring acceptance,$(IN)),-Pfull)
+
+packages: ## the Debian package, the RPM and the archive
+	$(MVN) -pl packages -am package -DskipTests
 
 simulate: ## search seeds (SEEDS=20000), or replay one (SEED=42)
 	$(MVN) -q -pl testing/simulation -am test -Dtest=SimulationTest $(ONE) \
@@ -36,11 +43,10 @@ approve: ## rewrite transcripts and generated documents, then show what changed
 	git diff --stat
 
 format: ## rewrite every Java file in the house format
-	$(MVN) -q -N verify -Dformat=apply
+	$(MVN) -q -N validate -Pfull -Dformat=apply
 
-check: ## format and house rules, without building the rest
-	$(MVN) -q -N verify
-	$(MVN) -q -pl core -am test -Dtest='HouseRulesTest,CoreArchitectureTest,LauncherTest' $(ONE)
+check: ## format, Error Prone, NullAway and house rules
+	$(MVN) -q clean test -Pfull -Dtest='HouseRulesTest,*ArchitectureTest' $(ONE)
 
 demo: ## three managers and three PostgreSQL nodes on this machine
 	./primacy playground

@@ -66,11 +66,23 @@
       <artifactId>junit-platform-launcher</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <!-- Test builders for an agent's memory and observations. -->
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-core</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <!-- A strict parser for the text format of the metrics page. -->
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-monitor</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
-  <properties>
-    <newest.postgresql>/opt/newest-postgresql</newest.postgresql>
-    <newest.postgresql.missing>true</newest.postgresql.missing>
-  </properties>
 
   <build>
     <testResources>
@@ -89,69 +101,40 @@
           <!-- These tests mostly wait for PostgreSQL, and most other modules wait for them. -->
           <forkCount>2</forkCount>
         </configuration>
-        <executions>
-          <execution>
-            <id>contract tests on ${newest.postgresql}, if .ci/run installed it</id>
-            <goals>
-              <goal>integration-test</goal>
-              <goal>verify</goal>
-            </goals>
-            <configuration>
-              <skipITs>${newest.postgresql.missing}</skipITs>
-              <includes>
-                <include>**/*ContractIT.java</include>
-                <include>**/WholeRecordsIT.java</include>
-              </includes>
-              <environmentVariables>
-                <PRIMACY_POSTGRES_BIN>${newest.postgresql}/bin</PRIMACY_POSTGRES_BIN>
-              </environmentVariables>
-              <summaryFile>${project.build.directory}/failsafe-reports/newest-postgresql.xml</summaryFile>
-              <reportNameSuffix>newest-postgresql</reportNameSuffix>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
     <profile>
-      <id>newest-postgresql</id>
-      <activation>
-        <file>
-          <exists>/opt/newest-postgresql/bin/postgres</exists>
-        </file>
-      </activation>
-      <properties>
-        <newest.postgresql.missing>false</newest.postgresql.missing>
-      </properties>
-    </profile>
-    <profile>
-      <!-- Builds without tests, such as the launcher's, have no test jars. -->
-      <id>tests</id>
-      <activation>
-        <property>
-          <name>!maven.test.skip</name>
-        </property>
-      </activation>
-      <dependencies>
-        <dependency>
-          <!-- Test builders for an agent's memory and observations. -->
-          <groupId>dev.primacy</groupId>
-          <artifactId>primacy-core</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <!-- A strict parser for the text format of the metrics page. -->
-          <groupId>dev.primacy</groupId>
-          <artifactId>primacy-monitor</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
+      <id>full</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>contract tests on the newest PostgreSQL</id>
+                <goals>
+                  <goal>integration-test</goal>
+                  <goal>verify</goal>
+                </goals>
+                <configuration>
+                  <includes>
+                    <include>**/*ContractIT.java</include>
+                    <include>**/WholeRecordsIT.java</include>
+                  </includes>
+                  <environmentVariables>
+                    <PRIMACY_POSTGRES_BIN>/opt/newest-postgresql/bin</PRIMACY_POSTGRES_BIN>
+                  </environmentVariables>
+                  <summaryFile>${project.build.directory}/failsafe-reports/newest-postgresql.xml</summaryFile>
+                  <reportNameSuffix>newest-postgresql</reportNameSuffix>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

@@ -51,6 +51,10 @@
             <goals>
               <goal>test-jar</goal>
             </goals>
+            <configuration>
+              <!-- Maven looks for this jar even in a build without tests, such as the launcher's. -->
+              <skip>false</skip>
+            </configuration>
           </execution>
         </executions>
       </plugin>

@@ -49,6 +49,22 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
+    <dependency>
+      <!-- Test builders for the state of a cluster. -->
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-core</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <!-- A strict parser for the text format of the metrics page. -->
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-monitor</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
   <build>
     <resources>
@@ -63,33 +79,4 @@
       </resource>
     </resources>
   </build>
-  <profiles>
-    <profile>
-      <!-- Builds without tests, such as the launcher's, have no test jars. -->
-      <id>tests</id>
-      <activation>
-        <property>
-          <name>!maven.test.skip</name>
-        </property>
-      </activation>
-      <dependencies>
-        <dependency>
-          <!-- Test builders for the state of a cluster. -->
-          <groupId>dev.primacy</groupId>
-          <artifactId>primacy-core</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <!-- A strict parser for the text format of the metrics page. -->
-          <groupId>dev.primacy</groupId>
-          <artifactId>primacy-monitor</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
-    </profile>
-  </profiles>
 </project>

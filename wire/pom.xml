@@ -20,27 +20,14 @@
       <artifactId>primacy-api</artifactId>
       <version>${project.version}</version>
     </dependency>
+    <dependency>
+      <!-- Test builders for clusters. -->
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-core</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
-  <profiles>
-    <profile>
-      <!-- Builds without tests, such as the launcher's, have no test jars. -->
-      <id>tests</id>
-      <activation>
-        <property>
-          <name>!maven.test.skip</name>
-        </property>
-      </activation>
-      <dependencies>
-        <dependency>
-          <!-- Test builders for clusters. -->
-          <groupId>dev.primacy</groupId>
-          <artifactId>primacy-core</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
-    </profile>
-  </profiles>
 </project>
 

@@ -43,6 +43,22 @@
       <artifactId>archunit</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <!-- Tests of the dependencies between modules. This module sees nearly all of them. -->
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-core</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <!-- A strict parser for the text format of the metrics page. -->
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-monitor</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
   <build>
     <plugins>
@@ -80,7 +96,7 @@
               <goal>verify</goal>
             </goals>
             <configuration>
-              <groups>shared-cluster</groups>
+              <groups>${it.tags} &amp; shared-cluster</groups>
               <reuseForks>true</reuseForks>
               <runOrder>alphabetical</runOrder>
               <summaryFile>${project.build.directory}/failsafe-reports/shared-cluster.xml</summaryFile>
@@ -93,7 +109,7 @@
               <goal>verify</goal>
             </goals>
             <configuration>
-              <groups>shared-hosts</groups>
+              <groups>${it.tags} &amp; shared-hosts</groups>
               <reuseForks>true</reuseForks>
               <runOrder>alphabetical</runOrder>
               <summaryFile>${project.build.directory}/failsafe-reports/shared-hosts.xml</summaryFile>
@@ -103,33 +119,4 @@
       </plugin>
     </plugins>
   </build>
-  <profiles>
-    <profile>
-      <!-- Builds without tests, such as the launcher's, have no test jars. -->
-      <id>tests</id>
-      <activation>
-        <property>
-          <name>!maven.test.skip</name>
-        </property>
-      </activation>
-      <dependencies>
-        <dependency>
-          <!-- Tests of the dependencies between modules. This module sees nearly all of them. -->
-          <groupId>dev.primacy</groupId>
-          <artifactId>primacy-core</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <!-- A strict parser for the text format of the metrics page. -->
-          <groupId>dev.primacy</groupId>
-          <artifactId>primacy-monitor</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
-    </profile>
-  </profiles>
 </project>

@@ -31,28 +31,20 @@
   </dependencies>
   <profiles>
     <profile>
-      <id>whole-build</id>
-      <activation>
-        <property>
-          <name>env.CI</name>
-        </property>
-      </activation>
-      <dependencies>
-        <dependency>
-          <!-- Not used. It lets the modules go first that others wait for. The search then runs beside the failover tests. -->
-          <groupId>dev.primacy</groupId>
-          <artifactId>primacy-manager</artifactId>
-          <version>${project.version}</version>
-          <type>pom</type>
-          <scope>test</scope>
-          <exclusions>
-            <exclusion>
-              <groupId>*</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-      </dependencies>
+      <id>full</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <systemPropertyVariables>
+                <seeds>5000</seeds>
+                <seeds.per.canary>100</seeds.per.canary>
+              </systemPropertyVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

@@ -29,7 +29,13 @@ public final class PlaygroundDiscoveryDirectory {
     this.writeTo = writeTo;
   }
 
+  /** {@code PRIMACY_PLAYGROUNDS} names another directory, which hides all other playgrounds. */
   public static PlaygroundDiscoveryDirectory of(Map<String, String> environment) {
+    String named = environment.getOrDefault("PRIMACY_PLAYGROUNDS", "");
+    if (!named.isBlank()) {
+      Path directory = Path.of(named);
+      return new PlaygroundDiscoveryDirectory(List.of(directory), directory);
+    }
     if (OsUser.isRoot()) {
       return new PlaygroundDiscoveryDirectory(List.of(FOR_ALL), FOR_ALL);
     }
@@ -65,7 +71,7 @@ public final class PlaygroundDiscoveryDirectory {
 
   Path write(PlaygroundDiscoveryFile marker) throws IOException {
     Files.createDirectories(writeTo);
-    if (OsUser.isRoot()) { // regardless of root's umask
+    if (writeTo.equals(FOR_ALL)) { // regardless of root's umask
       Files.setPosixFilePermissions(writeTo, PosixFilePermissions.fromString("rwxr-xr-x"));
       Files.setPosixFilePermissions(
           writeTo.resolveSibling("."), PosixFilePermissions.fromString("rwxr-xr-x"));

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,7 +41,7 @@ final class CheckConfigCommandTest extends CommandFixture {
 
   private static String example() throws IOException {
     Optional<Path> programs = PostgresPrograms.find();
-    Assumptions.assumeTrue(programs.isPresent(), "PostgreSQL is not installed");
+    assertThat(programs).as("PostgreSQL: apt-get install postgresql").isPresent();
     return Files.readString(Path.of("../packages/src/etc/primacy.yaml"))
         .replace("/usr/lib/postgresql/15/bin", programs.orElseThrow().toString());
   }

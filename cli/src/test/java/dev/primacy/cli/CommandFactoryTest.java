@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,7 +37,7 @@ final class CommandFactoryTest {
   void startManager() throws IOException {
     manager = FakeOperators.start();
     environment.put("PRIMACY_MANAGERS", manager.address());
-    environment.put("XDG_STATE_HOME", home.toString());
+    environment.put("PRIMACY_PLAYGROUNDS", home.toString());
   }
 
   @AfterEach
@@ -258,9 +257,6 @@ final class CommandFactoryTest {
   @Test
   void whereNoManagerIsNamedItSaysHow() {
     environment.remove("PRIMACY_MANAGERS");
-    Assumptions.assumeTrue(
-        new RemoteOptions(shell(out)).playgrounds().isEmpty(),
-        "a playground runs on this host and would be found, rightly");
     assertThat(run("status")).isEqualTo(3);
     assertThat(err()).contains("PRIMACY_MANAGERS").contains("primacy playground");
   }

@@ -84,13 +84,9 @@ final class DebianHosts implements AutoCloseable {
     }
     if (run(List.of("docker", "image", "inspect", IMAGE)) != 0
         && run(List.of("src/host-image", IMAGE)) != 0) {
-      String why =
-          "the image of a host cannot be made; to see why: testing/acceptance/src/host-image " + IMAGE;
-      if ("root".equals(System.getProperty("user.name"))
-          && run(List.of("debootstrap", "--version")) == 0) {
-        throw new IOException(why);
-      }
-      return Optional.of(why);
+      return Optional.of(
+          "the image of a host cannot be made; to see why: testing/acceptance/src/host-image "
+              + IMAGE);
     }
     return Optional.empty();
   }

@@ -13,26 +13,15 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the files of the Ansible collection. */
 class AnsibleCollectionIT {
 
-  static final String MISSING =
-      "Ansible is missing; on Debian: apt-get install ansible-core ansible-lint";
-
   private static final Path COLLECTION = Path.of("../../ansible");
   private static final int MOST_VARIABLES = 29;
 
-  static boolean isAnsibleInstalled() {
-    return Stream.of(System.getenv("PATH").split(":", -1))
-        .map(directory -> Path.of(directory, "ansible-lint"))
-        .anyMatch(Files::isExecutable);
-  }
-
   @Test
-  @EnabledIf(value = "isAnsibleInstalled", disabledReason = MISSING)
   void satisfiesTheLinter(@TempDir Path directory) throws IOException, InterruptedException {
     ProcessBuilder builder =
         new ProcessBuilder("ansible-lint", "--offline", "--nocolor", "--profile", "production")

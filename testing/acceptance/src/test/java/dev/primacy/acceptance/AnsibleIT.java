@@ -18,14 +18,10 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 
 /**
  * Runs the commands of docs/guides/ansible.md on three fresh hosts, while an application writes.
  */
-@EnabledIf(
-    value = "dev.primacy.acceptance.AnsibleCollectionIT#isAnsibleInstalled",
-    disabledReason = AnsibleCollectionIT.MISSING)
 class AnsibleIT extends OnFreshHosts {
 
   private static final String VIRTUAL_IP = DebianHosts.address("pg90");

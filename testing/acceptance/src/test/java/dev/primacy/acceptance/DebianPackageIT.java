@@ -12,7 +12,6 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,8 +28,6 @@ final class DebianPackageIT {
 
   @BeforeAll
   static void unpack() throws IOException, InterruptedException {
-    Assumptions.assumeTrue(
-        Files.isExecutable(Path.of("/usr/bin/dpkg-deb")), "dpkg-deb is missing: apt install dpkg");
     run("dpkg-deb", "--raw-extract", PACKAGE.toString(), host.toString());
   }
 
@@ -63,9 +60,6 @@ final class DebianPackageIT {
 
   @Test
   void theRpmContainsTheSameProgram(@TempDir Path other) throws IOException, InterruptedException {
-    Assumptions.assumeTrue(
-        Files.isExecutable(Path.of("/usr/bin/rpm2archive")),
-        "rpm2archive is missing: apt install rpm");
     run(
         "sh",
         "-c",
@@ -146,8 +140,6 @@ final class DebianPackageIT {
 
   @Test
   void systemdAcceptsTheUnits() throws IOException, InterruptedException {
-    Assumptions.assumeTrue(
-        Files.isExecutable(Path.of("/usr/bin/systemd-analyze")), "systemd-analyze is missing");
     for (String name : List.of("agent", "manager", "pooler@", "virtual-ip@")) {
       Path unit = host.resolve("lib/systemd/system/primacy-" + name + ".service");
       String text = Files.readString(unit).replace("/usr/bin/primacy", host + "/usr/bin/primacy");

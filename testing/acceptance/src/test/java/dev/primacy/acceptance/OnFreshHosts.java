@@ -16,7 +16,6 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,22 +37,14 @@ abstract class OnFreshHosts {
 
   @BeforeAll
   static void createHosts() throws IOException, InterruptedException {
-    DebianHosts.obstacle().ifPresent(OnFreshHosts::skip);
+    assertThat(DebianHosts.obstacle()).isEmpty();
     hosts = Optional.of(new DebianHosts(directory));
-    if (!hosts.orElseThrow().haveSystemd()) {
-      skip("systemd does not run in containers of this engine");
-    }
+    assertThat(hosts.orElseThrow().haveSystemd()).as("systemd runs in the containers").isTrue();
     Path target = Files.createDirectories(directory.resolve("packages/target"));
     for (String name : List.of("primacy", "primacy.deb")) {
       Files.createSymbolicLink(
           target.resolve(name), Path.of("../../packages/target", name).toRealPath());
     }
-  }
-
-  /** {@code .ci/run} installs an engine, so it must not pass without these tests. */
-  private static void skip(String reason) {
-    assertThat(System.getenv("CI")).withFailMessage(reason).isNull();
-    Assumptions.abort(reason);
   }
 
   @AfterAll

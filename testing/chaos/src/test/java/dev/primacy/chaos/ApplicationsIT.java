@@ -2,7 +2,6 @@ package dev.primacy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.NodeId;
@@ -173,14 +172,6 @@ class ApplicationsIT {
 
   @Test
   void driversAndScriptsFindTheNewPrimary() throws Exception {
-    assumeTrue(
-        ProgramRunner.run(
-                    List.of(PYTHON, "-c", "import grpc, google.protobuf, sqlalchemy, psycopg2"),
-                    "",
-                    RealCluster.SOON)
-                .isGood()
-            && ProgramRunner.find("protoc").isPresent(),
-        "apt-get install protobuf-compiler python3-protobuf python3-grpcio python3-sqlalchemy python3-psycopg2");
     ProgramRunner.require(
         List.of(
             "protoc",

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Tests failovers of one cluster of real processes. A client writes numbered rows during every
  * fault. In the end, the primary must hold every row that was acknowledged.
  */
+@Tag("basic")
 @Tag(RealCluster.SHARING)
 class FailoverIT {
 

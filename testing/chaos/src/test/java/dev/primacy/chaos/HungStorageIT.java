@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests processes that run and answer, but whose disk accepts no more writes. */
 class HungStorageIT {
 
-  private static final Disks DISKS = Disks.ofThisMachine();
+  private static final LoopDisks DISKS = new LoopDisks();
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.on(DISKS, 3);
 
@@ -55,7 +55,7 @@ class HungStorageIT {
     ManagerId leader = LocalCluster.leader(CLUSTER.cluster().status().orElseThrow()).orElseThrow();
     NodeId old = CLUSTER.primary();
     long epoch = CLUSTER.epoch();
-    try (Disks.Hung _ = DISKS.hangManager(leader)) {
+    try (LoopDisks.Hung _ = DISKS.hangManager(leader)) {
       var _ = CLUSTER.cluster().server(old).kill();
       assertThat(writer.awaitGap(0, RealCluster.SOON)).isPresent();
       StatusResponse status =
@@ -73,10 +73,10 @@ class HungStorageIT {
     CLUSTER.cluster().awaitManagers(RealCluster.WELL_AGAIN);
   }
 
-  private void assertReplaced(Function<NodeId, Disks.Hung> fault) {
+  private void assertReplaced(Function<NodeId, LoopDisks.Hung> fault) {
     NodeId old = CLUSTER.primary();
     long epoch = CLUSTER.epoch();
-    try (Disks.Hung _ = fault.apply(old)) {
+    try (LoopDisks.Hung _ = fault.apply(old)) {
       await().atMost(RealCluster.SOON).until(() -> CLUSTER.epoch() > epoch);
       assertThat(writer.awaitGap(0, RealCluster.SOON)).isPresent();
       assertThat(CLUSTER.primary()).as("with the disk still hanging").isNotEqualTo(old);

@@ -17,17 +17,21 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /**
  * An ext4 file system of its own for the data of each node and manager, mounted from a file, and
  * frozen.
  */
-final class LoopDisks implements Disks {
+final class LoopDisks implements RealCluster.Basement {
+
+  /** A disk that hangs, until this is closed: reads go on, writes wait. */
+  interface Hung extends AutoCloseable {
+    @Override
+    void close();
+  }
 
   private static final long BYTES = 1L << 30; // a hole: what is not written takes no room
   private static final long BYTES_OF_A_PROCESS = 1L << 26;
-  private static final long BYTES_OF_TRIAL = 1L << 24;
   private static final Duration LIMIT = Duration.ofSeconds(30);
   // If the test ends early, the shell's input ends too, and the shell thaws the disk.
   private static final String FREEZE =
@@ -36,39 +40,6 @@ final class LoopDisks implements Disks {
   private final SortedMap<NodeId, Path> ofData = new TreeMap<>();
   private final SortedMap<NodeId, Path> ofAgents = new TreeMap<>();
   private final SortedMap<ManagerId, Path> ofManagers = new TreeMap<>();
-
-  @Override
-  public String kind() {
-    return "fsfreeze of a loop-mounted ext4";
-  }
-
-  @Override
-  public Optional<String> obstacle() throws IOException {
-    if (!System.getProperty("user.name", "").equals("root")) {
-      return Optional.of("mounting needs root");
-    }
-    Optional<String> missing =
-        Stream.of("mkfs.ext4", "mount", "umount", "losetup", "fsfreeze")
-            .filter(program -> ProgramRunner.find(program).isEmpty())
-            .findFirst();
-    if (missing.isPresent()) {
-      return missing.map(program -> "'" + program + "' is missing");
-    }
-    Path trial = Files.createTempDirectory("primacy-it-");
-    Path mount = Files.createDirectory(trial.resolve("disk"));
-    try {
-      mount(trial.resolve("image"), BYTES_OF_TRIAL, mount);
-      freeze(mount).close();
-      return Optional.empty();
-    } catch (RuntimeException e) {
-      return Optional.of(String.valueOf(e.getMessage()));
-    } finally {
-      var _ = ProgramRunner.run(List.of("umount", mount.toString()), "", LIMIT);
-      Files.deleteIfExists(mount);
-      Files.deleteIfExists(trial.resolve("image"));
-      Files.deleteIfExists(trial);
-    }
-  }
 
   @Override
   public void build(LocalCluster cluster) throws IOException {
@@ -109,13 +80,12 @@ final class LoopDisks implements Disks {
     ProgramRunner.require(List.of("mount", "-o", "loop", image.toString(), mount.toString()), "");
   }
 
-  @Override
-  public Hung hang(NodeId node) {
+  /** Makes the disk of PostgreSQL hang; what the agent writes lies elsewhere. */
+  Hung hang(NodeId node) {
     return freeze(Optional.ofNullable(ofData.get(node)).orElseThrow());
   }
 
-  @Override
-  public Hung hangAgentToo(NodeId node) {
+  Hung hangAgentToo(NodeId node) {
     Hung data = hang(node);
     Hung agent = freeze(Optional.ofNullable(ofAgents.get(node)).orElseThrow());
     return () -> {
@@ -125,8 +95,7 @@ final class LoopDisks implements Disks {
     };
   }
 
-  @Override
-  public Hung hangManager(ManagerId manager) {
+  Hung hangManager(ManagerId manager) {
     return freeze(Optional.ofNullable(ofManagers.get(manager)).orElseThrow());
   }
 

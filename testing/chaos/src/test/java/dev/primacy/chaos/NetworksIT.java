@@ -2,14 +2,12 @@ package dev.primacy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.localcluster.PostgresPrograms;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,8 +23,7 @@ class NetworksIT {
 
   @Test
   void aPrimaryThatNobodyHearsIsReplacedByDetachingItsStandbys() {
-    Assumptions.assumeTrue(PostgresPrograms.find().isPresent(), "PostgreSQL is not installed");
-    OwnNetwork.obstacle().ifPresent(why -> Assumptions.abort(why));
+    assertThat(OwnNetwork.obstacle()).isEmpty();
     List<FaultScenario> scenarios =
         Arrays.stream(FaultScenario.values()).filter(FaultScenario::needsNetworks).toList();
     String names =

@@ -2,7 +2,6 @@ package dev.primacy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.ProgramRunner;
@@ -19,13 +18,11 @@ import java.util.regex.Pattern;
 /** A program beside the cluster under test, such as PgBouncer. Its output goes to a file. */
 record OtherProgram(Process process, Path log) implements AutoCloseable {
 
-  /**
-   * Starts it as the cluster's user, in the cluster's directory. Skips the test if it is missing.
-   */
+  /** Starts it as the cluster's user, in the cluster's directory. */
   static OtherProgram start(LocalCluster cluster, String name, String... arguments)
       throws IOException {
     Optional<Path> program = ProgramRunner.find(name);
-    assumeTrue(program.isPresent(), name + " is not installed; .ci/run lists the packages");
+    assertThat(program).as("%s: .ci/tools names its package", name).isPresent();
     List<String> command = new ArrayList<>(List.of(program.orElseThrow().toString()));
     command.addAll(List.of(arguments));
     Path directory = cluster.plan().directory();

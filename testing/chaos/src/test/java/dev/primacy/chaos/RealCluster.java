@@ -21,7 +21,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -135,12 +134,12 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
     AutoCloseable afterAllClasses = this::stop;
     context.getRoot().getStore(ExtensionContext.Namespace.GLOBAL).put(this, afterAllClasses);
     Optional<Path> programs = PostgresPrograms.find();
-    Assumptions.assumeTrue(programs.isPresent(), "PostgreSQL is not installed");
+    assertThat(programs).as("PostgreSQL: apt-get install postgresql").isPresent();
     if (StartupCacheTraining.isWanted()) {
       rehearseOnce();
     }
     if (onNetworks) {
-      OwnNetwork.obstacle().ifPresent(Assumptions::abort);
+      assertThat(OwnNetwork.obstacle()).isEmpty();
       assertThat(OwnNetwork.enter()).as("a network namespace").isTrue();
     }
     Path directory = Files.createTempDirectory("primacy-it-");

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Tests switchovers that fail at each step before the choice. The command must name the step, the
  * cluster must have a primary afterwards, and no commit may be lost.
  */
+@Tag("basic")
 @Tag(RealCluster.SHARING)
 class SwitchoverIT {
 

@@ -2,7 +2,6 @@ package dev.primacy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
@@ -40,7 +39,6 @@ class VirtualIpIT {
 
   @Test
   void theAddressIsWhereCommitsAreAcknowledged() throws SQLException {
-    assumeTrue(ProgramRunner.find("arping").isPresent(), "apt-get install iputils-arping");
     cluster.plan().nodes().forEach(node -> processes.add(start(node)));
     NodeId first = cluster.primary();
     awaitOnlyHolder(first);

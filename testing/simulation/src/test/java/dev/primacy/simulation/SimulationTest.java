@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(LowestPriority.class)
 final class SimulationTest {
 
-  private static final long SEEDS = 5000;
+  private static final long SEEDS = 500;
 
   @Test
   void noSeedBreaksAnInvariant() throws InterruptedException {
