@@ -30,10 +30,7 @@ final class HouseRulesTest {
   /** What people write; a log or a dump that lies about is nobody's source. */
   private static final Pattern WRITTEN =
       Pattern.compile(
-          "[^.]+|.*\\.(java|proto|xml|md|ya?ml|properties|config|sh|sql|txt|json|html|css|js|j2|service)");
-
-  /** A link to a file, without what leads to another place or within the page. */
-  private static final Pattern LINK = Pattern.compile("\\]\\((?![a-z]+:|#)([^)#]+)");
+          "[^.]+|.*\\.(java|proto|xml|md|ya?ml|properties|config|py|sh|sql|txt|json|html|css|js|j2|service)");
 
   @Test
   void theTreeKeepsTheHouseRules() throws IOException {
@@ -59,22 +56,6 @@ final class HouseRulesTest {
     assertThat(bare).as("packages without a @NullMarked package-info.java").isEmpty();
   }
 
-  @Test
-  void everyLinkInADocumentLeadsSomewhere() throws IOException {
-    Path root = root();
-    List<String> dangling = new ArrayList<>();
-    for (Path file : files(root)) {
-      if (file.toString().endsWith(".md")) {
-        LINK.matcher(Files.readString(file))
-            .results()
-            .map(link -> link.group(1))
-            .filter(link -> !Files.exists(file.resolveSibling(link)))
-            .forEach(link -> dangling.add(relative(root, file) + ": " + link));
-      }
-    }
-    assertThat(dangling).isEmpty();
-  }
-
   @ParameterizedTest(name = "{0}")
   @CsvSource(
       delimiter = '|',
@@ -82,7 +63,7 @@ final class HouseRulesTest {
       textBlock =
           """
           an open end                | core/src/main/java/A.java       | // TO~DO: later
-          a path of one machine      | docs/a.md                       | see /wo~rk/shared/notes
+          a path of one machine      | README.md                       | see /wo~rk/shared/notes
           a temporary path           | cli/src/main/java/A.java        | Path.of("/t~mp/primacy")
           a registry                 | pom.xml                         | https://repo.mav~en.example
           a sleep in a test          | agent/src/test/java/ATest.java  | Thread.sl~eep(10);
@@ -109,14 +90,14 @@ final class HouseRulesTest {
           agent/src/main/java/a/Loop.java    | Thread.sl~eep(10);
           agent/src/main/java/a/Loop.java    | default -> throw new IllegalStateException();
           agent/src/main/java/a/Loop.java    | // Then it returns total; see the manual, 27.2.
-          docs/a.md                          | the default lies in /tmp
-          docs/a.md                          | ${dir}/wo~rk/file, network/tmpfs and Todo lists
+          README.md                          | the default lies in /tmp
+          README.md                          | ${dir}/wo~rk/file, network/tmpfs and Todo lists
           """)
   void allows(String path, String line) {
     assertThat(HouseRules.broken(path, List.of(line.replace("~", "")))).isEmpty();
   }
 
-  private static Path root() {
+  static Path root() {
     Path folder = Path.of("").toAbsolutePath();
     while (!Files.exists(folder.resolve("LICENSE"))) {
       folder = folder.resolve("..").normalize();
@@ -128,7 +109,7 @@ final class HouseRulesTest {
     return root.relativize(file).toString();
   }
 
-  private static List<Path> files(Path root) throws IOException {
+  static List<Path> files(Path root) throws IOException {
     List<Path> files = new ArrayList<>();
     Files.walkFileTree(
         root,
@@ -154,7 +135,7 @@ final class HouseRulesTest {
   }
 
   /** No lines for what is not text. */
-  private static List<String> lines(Path file) throws IOException {
+  static List<String> lines(Path file) throws IOException {
     try {
       return Files.readAllLines(file);
     } catch (MalformedInputException binary) {

@@ -2,7 +2,7 @@ package dev.primacy.postgres;
 
 import java.time.Duration;
 
-/** The time limits of a shutdown. {@code docs/guides/switchover.md} describes its steps. */
+/** The time limits of a shutdown. {@code docs/reference/detection.md} describes its steps. */
 public final class ShutdownLimits {
 
   /** After so long without progress, the sessions and walsenders in the way are ended. */

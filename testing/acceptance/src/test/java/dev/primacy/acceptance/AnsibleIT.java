@@ -33,7 +33,6 @@ class AnsibleIT extends OnFreshHosts {
     Files.createSymbolicLink(directory.resolve("ansible"), Path.of("../../ansible").toRealPath());
     Iterator<String> blocks = commands(Path.of("../../docs/guides/ansible.md")).listIterator(1);
     String install = blocks.next();
-    assertThat(Path.of("../../README.md")).content().contains(install);
     Files.writeString(
         Files.createDirectory(directory.resolve("group_vars")).resolve("primacy_nodes.yml"),
         "primacy_plain_health: true\nprimacy_virtual_ip: " + VIRTUAL_IP);

@@ -160,7 +160,7 @@ class InstallationIT extends OnFreshHosts {
     awaitSteady();
   }
 
-  /** One host after the other, as docs/guides/installation.md says. */
+  /** One host after the other, as docs/guides/maintenance.md says. */
   private static void upgrade(String primary) throws IOException, InterruptedException {
     usePackage(PACKAGE);
     for (String name :

@@ -1,0 +1,52 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  full:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+
+      # Debian 12 has no package of a JDK 25, nor of micromamba, which installs PostgreSQL 18.
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "25"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
+          init-shell: none
+
+      # The script needs root and Debian's packages, so it runs in a container. That one is privileged, because
+      # the tests cut networks, freeze loop devices, and start hosts with systemd in a Docker engine of their own.
+      - name: Run all tests on Debian 12
+        run: |
+          docker run --rm --init --privileged --cgroupns=host --env container=docker \
+            --volume /dev:/dev --volume /tmp --volume /var/lib/docker \
+            --volume "$JAVA_HOME:/usr/lib/jvm/temurin-25:ro" \
+            --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" \
+            --volume "$PWD:/src" --workdir /src --env LANG=C.UTF-8 \
+            debian:12 .ci/run
+
+      - name: Keep the test reports
+        if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-reports
+          path: |
+            */target/*-reports/
+            testing/*/target/*-reports/
