@@ -32,7 +32,8 @@ import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.PostgresPrerequisites;
 import dev.primacy.replication.LocalPostgres;
 import dev.primacy.tls.TlsFiles;
-import dev.primacy.wire.ReportWriter;
+import dev.primacy.wire.ReportMapper;
+import dev.primacy.wire.ValueMapper;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -132,7 +133,7 @@ public final class Agent implements AutoCloseable {
             .setNode(settings.node().name())
             .setInstance(instance)
             .setFeatureLevel(FEATURE_LEVEL)
-            .setSettings(ReportWriter.settings(settings.settings()))
+            .setSettings(ValueMapper.write(settings.settings()))
             .build();
     ChannelCredentials credentials = ConnectionSecurity.toManager(settings.tls());
     links =
@@ -364,7 +365,7 @@ public final class Agent implements AutoCloseable {
     AgentReport report = made.with(nodeSettings); // a reload may have changed the tags
 
     last = Optional.of(new AgentGauges.Told(report, System.nanoTime()));
-    AgentMessage message = AgentMessage.newBuilder().setReport(ReportWriter.write(report)).build();
+    AgentMessage message = AgentMessage.newBuilder().setReport(ReportMapper.write(report)).build();
     answer(link -> link.report(message));
   }
 }

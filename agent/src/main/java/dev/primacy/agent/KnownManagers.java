@@ -4,6 +4,7 @@ import dev.primacy.api.v1.ManagerAddress;
 import dev.primacy.api.v1.ManagerList;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.RecoveryGeneration;
+import dev.primacy.wire.ValueMapper;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -37,9 +38,7 @@ record KnownManagers(
         ? Optional.empty()
         : Optional.of(
             new KnownManagers(
-                new RecoveryGeneration(message.getGeneration(), message.getDraw()),
-                message.getIndex(),
-                addresses));
+                ValueMapper.read(message.getGeneration()), message.getIndex(), addresses));
   }
 
   /**

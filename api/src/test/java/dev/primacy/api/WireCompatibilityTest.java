@@ -8,10 +8,8 @@ import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.Descriptors.DescriptorValidationException;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import dev.primacy.api.v1.AgentProto;
-import dev.primacy.api.v1.CommitsProto;
 import dev.primacy.api.v1.DomainProto;
 import dev.primacy.api.v1.FailoverProto;
-import dev.primacy.api.v1.GoalProto;
 import dev.primacy.api.v1.InspectionProto;
 import dev.primacy.api.v1.MaintenanceProto;
 import dev.primacy.api.v1.ManagerProto;
@@ -20,7 +18,6 @@ import dev.primacy.api.v1.OperatorProto;
 import dev.primacy.api.v1.PolicyProto;
 import dev.primacy.api.v1.PoolerProto;
 import dev.primacy.api.v1.RecoveryProto;
-import dev.primacy.api.v1.StateProto;
 import dev.primacy.api.v1.TopologyProto;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,18 +41,15 @@ class WireCompatibilityTest {
         DomainProto.getDescriptor(),
         TopologyProto.getDescriptor(),
         AgentProto.getDescriptor(),
-        GoalProto.getDescriptor(),
         OperationProto.getDescriptor(),
         FailoverProto.getDescriptor(),
         OperatorProto.getDescriptor(),
         ManagerProto.getDescriptor(),
         RecoveryProto.getDescriptor(),
         PolicyProto.getDescriptor(),
-        CommitsProto.getDescriptor(),
         PoolerProto.getDescriptor(),
         MaintenanceProto.getDescriptor(),
-        InspectionProto.getDescriptor(),
-        StateProto.getDescriptor());
+        InspectionProto.getDescriptor());
   }
 
   @ParameterizedTest

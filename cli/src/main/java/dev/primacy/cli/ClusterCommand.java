@@ -188,10 +188,13 @@ final class ClusterCommand implements Runnable {
     }
 
     private static String lease(Policy policy) {
-      return policy.getLeaseMillis() == 0
+      var length = policy.getLease().getLength();
+      return !policy.hasLease()
           ? "; while the primary's agent is silent, there is no automatic failover"
           : "; without an answer from any manager, the primary stops after %s (no watchdog)"
-              .formatted(Amounts.millis(policy.getLeaseMillis()));
+              .formatted(
+                  Amounts.millis(
+                      Duration.ofSeconds(length.getSeconds(), length.getNanos()).toMillis()));
     }
 
     private static String degrade(Policy policy) {

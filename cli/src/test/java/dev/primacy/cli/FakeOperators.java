@@ -11,7 +11,7 @@ import dev.primacy.api.v1.FailoverFinding;
 import dev.primacy.api.v1.FailoverRequest;
 import dev.primacy.api.v1.FailoverResponse;
 import dev.primacy.api.v1.Fencing;
-import dev.primacy.api.v1.ForcedFailoverOrder;
+import dev.primacy.api.v1.ForcedFailover;
 import dev.primacy.api.v1.GetTopologyRequest;
 import dev.primacy.api.v1.GetTopologyResponse;
 import dev.primacy.api.v1.HistoryRequest;
@@ -22,6 +22,7 @@ import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.OperatorServiceGrpc;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.PhaseTime;
+import dev.primacy.api.v1.Position;
 import dev.primacy.api.v1.PreflightWarning;
 import dev.primacy.api.v1.PreflightWarningKind;
 import dev.primacy.api.v1.ReinitNodeRequest;
@@ -30,14 +31,14 @@ import dev.primacy.api.v1.RestartServerRequest;
 import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.api.v1.ResumeFailoversRequest;
 import dev.primacy.api.v1.ResumeFailoversResponse;
-import dev.primacy.api.v1.ShownPosition;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.api.v1.Switchover;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.SwitchoverFinding;
-import dev.primacy.api.v1.SwitchoverOrder;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.api.v1.Timeline;
 import dev.primacy.api.v1.TopologyHeartbeat;
 import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.api.v1.UnprovenRule;
@@ -245,13 +246,19 @@ final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImplBase
               .setEpoch(1)
               .setNumber(7)
               .setRule("1 of (n1_5 n3_6)")
-              .addVouching("n1")
+              .addIntactStandbys("n1")
               .setNeeded(2));
-      response.setHeld(ShownPosition.newBuilder().setTimeline(1).setLsn("0/5000028"));
+      response.setHeld(
+          Position.newBuilder()
+              .setTimeline(Timeline.newBuilder().setNumber(1))
+              .setLsn("0/5000028"));
       if (!isUnseen) {
         response
             .setLacksBytes(56)
-            .setSeen(ShownPosition.newBuilder().setTimeline(1).setLsn("0/5000060"))
+            .setSeen(
+                Position.newBuilder()
+                    .setTimeline(Timeline.newBuilder().setNumber(1))
+                    .setLsn("0/5000060"))
             .setSeenMillisAgo(3200);
       }
     }
@@ -286,9 +293,9 @@ final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImplBase
         .setId(SWITCHOVER)
         .setEpoch(3)
         .setOutcome(outcome)
-        .setForced(ForcedFailoverOrder.newBuilder().setFrom("n2").setTo("n1"))
+        .setForced(ForcedFailover.newBuilder().setFrom("n2").setTo("n1"))
         .setChoice(Choice.newBuilder().setCandidate("n1"))
-        .setPlanned(SwitchoverOrder.newBuilder().setFrom("n2").setTo("n1"))
+        .setPlanned(Switchover.newBuilder().setFrom("n2").setTo("n1"))
         .addPhaseTimes(
             PhaseTime.newBuilder()
                 .setPhase(OperationPhase.OPERATION_PHASE_FIRST_COMMIT)

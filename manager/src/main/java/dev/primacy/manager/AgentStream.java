@@ -12,7 +12,7 @@ import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
-import dev.primacy.wire.ReportReader;
+import dev.primacy.wire.ReportMapper;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
@@ -115,7 +115,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     if (from == null || !message.getNode().equals(from.node().name())) {
       return;
     }
-    Optional<AgentReport> report = ReportReader.read(message);
+    Optional<AgentReport> report = ReportMapper.read(message);
     if (report.isPresent()) {
       born = report.get().memory().born();
       measureInterval();

@@ -32,6 +32,7 @@ import dev.primacy.tls.CertificateHolder;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.NodeStatusMapper;
 import dev.primacy.wire.OrderMapper;
+import dev.primacy.wire.ValueMapper;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
@@ -276,8 +277,7 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
           .getManagersBuilder()
           .addAllManagers(OtherManagers.tell(status))
           .setIndex(Math.max(0, status.membersIndex()))
-          .setGeneration(generation.number())
-          .setDraw(generation.draw());
+          .setGeneration(ValueMapper.write(generation));
     }
     return heard;
   }

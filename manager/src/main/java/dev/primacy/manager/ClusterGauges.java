@@ -31,7 +31,7 @@ import dev.primacy.core.decision.FailoverReadiness;
 import dev.primacy.core.decision.StalledCommits;
 import dev.primacy.manager.ControlLoop.Snapshot;
 import dev.primacy.metrics.GaugeReadings;
-import dev.primacy.wire.ApiValueMapper;
+import dev.primacy.wire.ApiEnums;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -52,8 +52,8 @@ final class ClusterGauges {
     page.set(CLUSTER_EPOCH, confirmed.number(), cluster);
     page.set(CLUSTER_BEGUN_EPOCH, state.epoch().number(), cluster);
     ClusterTopology.Phase phase = ClusterTopology.Phase.of(state.operation());
-    page.set(CLUSTER_PHASE, true, cluster, ApiValueMapper.label(phase));
-    page.set(CLUSTER_VERDICT, true, cluster, ApiValueMapper.label(verdict));
+    page.set(CLUSTER_PHASE, true, cluster, ApiEnums.label(phase));
+    page.set(CLUSTER_VERDICT, true, cluster, ApiEnums.label(verdict));
     Optional<StalledCommits> commitWait = StalledCommits.of(view);
     page.set(CLUSTER_PRIMARY_UP, view.isPrimaryUp() && commitWait.isEmpty(), cluster);
     page.set(CLUSTER_SILENCE_LIMIT, view.times().silent().toMillis() / MILLIS, cluster);
@@ -65,8 +65,7 @@ final class ClusterGauges {
     }
     snapshot
         .waiting()
-        .ifPresent(
-            reason -> page.set(CLUSTER_WAITING, true, cluster, ApiValueMapper.label(reason)));
+        .ifPresent(reason -> page.set(CLUSTER_WAITING, true, cluster, ApiEnums.label(reason)));
     Optional<FailoverReadiness> readiness = FailoverReadiness.of(view);
     readiness.ifPresent(ready -> page.set(CLUSTER_FAILOVER_POSSIBLE, ready.possible(), cluster));
     readiness

@@ -17,7 +17,6 @@ import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.monitor.Prober;
 import dev.primacy.wire.ApiEnums;
-import dev.primacy.wire.ApiValueMapper;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Optional;
@@ -83,8 +82,7 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
         .find(cluster)
         .ifPresent(state ->
             state.nodes().ids().forEach(id -> address(cluster, id).ifPresent(prober::expect)));
-    metrics.count(
-        ManagerMetric.VERDICTS, cluster.name(), ApiValueMapper.label(judgement.verdict()));
+    metrics.count(ManagerMetric.VERDICTS, cluster.name(), ApiEnums.label(judgement.verdict()));
     LOG.info(
         "cluster={} node={} verdict={} evidence={}",
         cluster,
@@ -135,7 +133,7 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
                       ManagerMetric.PROBE,
                       Duration.ofNanos(System.nanoTime() - since),
                       cluster.name(),
-                      ApiValueMapper.label(result.answer()));
+                      ApiEnums.label(result.answer()));
                   probed(cluster, node, result);
                 }));
   }

@@ -16,7 +16,7 @@ import dev.primacy.core.decision.ClusterView;
 import dev.primacy.core.decision.ForcedFailoverPreflight;
 import dev.primacy.core.decision.OperatorStatement;
 import dev.primacy.wire.ApiEnums;
-import dev.primacy.wire.ApiValueMapper;
+import dev.primacy.wire.ValueMapper;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -132,8 +132,8 @@ final class ForcedFailoverHandler {
             .setFencing(ApiEnums.FENCING.write(plan.fencing()))
             .addAllGaps(plan.gaps().stream().map(ForcedFailoverHandler::gap).toList());
     plan.lacks().ifPresent(builder::setLacksBytes);
-    plan.held().map(ApiValueMapper::position).ifPresent(builder::setHeld);
-    plan.seen().map(ApiValueMapper::position).ifPresent(builder::setSeen);
+    plan.held().map(ValueMapper::write).ifPresent(builder::setHeld);
+    plan.seen().map(ValueMapper::write).ifPresent(builder::setSeen);
     plan.seenMillisAgo().ifPresent(builder::setSeenMillisAgo);
     return builder.build();
   }
@@ -151,7 +151,7 @@ final class ForcedFailoverHandler {
         .setEpoch(gap.epoch())
         .setNumber(gap.number())
         .setRule(gap.rule())
-        .addAllVouching(gap.vouching().stream().map(NodeId::name).toList())
+        .addAllIntactStandbys(gap.vouching().stream().map(NodeId::name).toList())
         .setNeeded(gap.needed())
         .build();
   }

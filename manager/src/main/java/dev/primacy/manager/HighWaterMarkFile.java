@@ -6,7 +6,7 @@ import dev.primacy.consensus.DurableFile;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.observation.NodeHighWaterMark;
-import dev.primacy.wire.HighWaterMarkMapper;
+import dev.primacy.wire.ReportMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -64,7 +64,7 @@ final class HighWaterMarkFile implements AutoCloseable {
       for (HighWaterMark each : found.getNodesList()) {
         marks
             .computeIfAbsent(new ClusterId(each.getCluster()), _ -> new TreeMap<>())
-            .put(new NodeId(each.getNode()), HighWaterMarkMapper.read(each));
+            .put(new NodeId(each.getNode()), ReportMapper.read(each));
       }
       return marks;
     } catch (NoSuchFileException e) {
@@ -89,8 +89,7 @@ final class HighWaterMarkFile implements AutoCloseable {
         snapshot
             .view()
             .highWaterMarks()
-            .forEach(
-                (node, mark) -> marks.addNodes(HighWaterMarkMapper.write(cluster, node, mark))));
+            .forEach((node, mark) -> marks.addNodes(ReportMapper.write(cluster, node, mark))));
     HighWaterMarks next = marks.build();
     if (next.equals(saved)) {
       return;

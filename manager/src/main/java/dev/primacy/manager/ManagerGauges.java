@@ -6,7 +6,7 @@ import dev.primacy.core.time.MonoTime;
 import dev.primacy.manager.ControlLoop.Snapshot;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.ManagerMetric;
-import dev.primacy.wire.ApiValueMapper;
+import dev.primacy.wire.ApiEnums;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -49,7 +49,7 @@ final class ManagerGauges implements Consumer<GaugeReadings> {
   }
 
   private static void tell(GaugeReadings page, LogStatus status) {
-    page.set(ManagerMetric.ROLE, true, ApiValueMapper.label(status.role()));
+    page.set(ManagerMetric.ROLE, true, ApiEnums.label(status.role()));
     page.set(ManagerMetric.RAFT_TERM, status.term());
     page.set(ManagerMetric.RAFT_COMMITTED, status.committed());
     page.set(ManagerMetric.RAFT_APPLIED, status.applied());

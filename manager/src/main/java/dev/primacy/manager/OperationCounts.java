@@ -10,7 +10,7 @@ import dev.primacy.core.cluster.PhaseTime;
 import dev.primacy.core.cluster.PrimaryChoice;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
-import dev.primacy.wire.ApiValueMapper;
+import dev.primacy.wire.ApiEnums;
 import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;
@@ -66,10 +66,10 @@ final class OperationCounts {
 
   private void count(String cluster, OperationRecord record) {
     EpochCause cause = record.cause();
-    String verdict = ApiValueMapper.label(cause.verdict());
+    String verdict = ApiEnums.label(cause.verdict());
     String fence = record.choice().map(c -> fence(c, cause)).orElse("none");
     metrics.count(
-        ManagerMetric.OPERATIONS, cluster, verdict, fence, ApiValueMapper.label(record.outcome()));
+        ManagerMetric.OPERATIONS, cluster, verdict, fence, ApiEnums.label(record.outcome()));
     List<PhaseTime> marks = record.phaseTimes();
     if (record.outcome() != Outcome.CONFIRMED || marks.isEmpty()) {
       return;
@@ -81,7 +81,7 @@ final class OperationCounts {
           ManagerMetric.OPERATION_PHASE,
           Duration.ofMillis(marks.get(i).millis() - marks.get(i - 1).millis()),
           cluster,
-          ApiValueMapper.label(marks.get(i).phase()));
+          ApiEnums.label(marks.get(i).phase()));
     }
   }
 

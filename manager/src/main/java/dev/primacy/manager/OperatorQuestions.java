@@ -18,7 +18,6 @@ import dev.primacy.core.decision.FailoverWarnings;
 import dev.primacy.core.decision.SwitchoverWarning.Inspected;
 import dev.primacy.manager.ControlLoop.Snapshot;
 import dev.primacy.wire.ApiEnums;
-import dev.primacy.wire.ApiValueMapper;
 import dev.primacy.wire.ClusterStatusMapper;
 import dev.primacy.wire.NodeStatusMapper;
 import dev.primacy.wire.OperationMapper;
@@ -100,25 +99,23 @@ record OperatorQuestions(
             .setVerdict(ApiEnums.VERDICT.write(view.judgement().verdict()))
             .setFailoverBudget(ClusterStatusMapper.failoverBudget(view));
     snapshot.waiting().map(ApiEnums.NO_ACTION_REASON::write).ifPresent(response::setWaiting);
-    view.judgement().evidence().stream()
-        .map(ApiValueMapper::sighting)
-        .forEach(response::addEvidence);
+    view.judgement().evidence().stream().map(OperationMapper::write).forEach(response::addEvidence);
     NoFailoverExplanation.of(view).ifPresent(response::setBestLeft);
     view.state().nodes().ids().stream()
         .flatMap(id -> nodeProblem(view, id).stream())
         .forEach(response::addNodeProblems);
-    operation(snapshot, request).map(OperationMapper::of).ifPresent(response::setOperation);
+    operation(snapshot, request).map(OperationMapper::write).ifPresent(response::setOperation);
     return response.build();
   }
 
   HistoryResponse history(String cluster) {
     HistoryResponse.Builder response = HistoryResponse.newBuilder().setCluster(cluster);
     snapshot(cluster).view().state().history().stream()
-        .map(OperationMapper::of)
+        .map(OperationMapper::write)
         .forEach(response::addOperations);
     log.state().orders().stream()
         .filter(order -> order.cluster().isEmpty() || order.cluster().equals(cluster))
-        .map(OperationMapper::order)
+        .map(OperationMapper::write)
         .forEach(response::addOrders);
     return response.build();
   }

@@ -35,8 +35,8 @@ import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.Names;
 import dev.primacy.core.cluster.Policy;
-import dev.primacy.wire.ApiValueMapper;
 import dev.primacy.wire.OperationMapper;
+import dev.primacy.wire.ValueMapper;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.time.Clock;
@@ -228,7 +228,7 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
 
   void recordOrderHere(OrderRecord order) {
     requireNewestLevel();
-    record(new Entry(new Entry.Change.RecordOrder(OperationMapper.order(order)), audit.millis()));
+    record(new Entry(new Entry.Change.RecordOrder(OperationMapper.read(order)), audit.millis()));
   }
 
   /**
@@ -294,7 +294,7 @@ final class OperatorRequestHandler extends OperatorServiceGrpc.OperatorServiceIm
     return CreateClusterResponse.newBuilder()
         .setCluster(id.name())
         .setRevision(answer.index())
-        .setPolicy(ApiValueMapper.policy(policy))
+        .setPolicy(ValueMapper.write(policy))
         .build();
   }
 

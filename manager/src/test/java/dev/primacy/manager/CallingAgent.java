@@ -19,7 +19,7 @@ import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.RecordCopy;
 import dev.primacy.core.node.ServerActivity;
 import dev.primacy.core.time.MonoTime;
-import dev.primacy.wire.ReportWriter;
+import dev.primacy.wire.ReportMapper;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -97,7 +97,7 @@ final class CallingAgent {
             memory,
             facts,
             new MonoTime(0));
-    requests.onNext(AgentMessage.newBuilder().setReport(ReportWriter.write(report)).build());
+    requests.onNext(AgentMessage.newBuilder().setReport(ReportMapper.write(report)).build());
   }
 
   private void answer(TellRecord question) {

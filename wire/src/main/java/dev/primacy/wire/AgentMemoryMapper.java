@@ -38,11 +38,11 @@ public final class AgentMemoryMapper {
   /** Leaves out the cluster's record, which managers ask for only when they have lost it. */
   static dev.primacy.api.v1.AgentMemory write(AgentMemory memory) {
     return dev.primacy.api.v1.AgentMemory.newBuilder()
-        .setBorn(memory.born())
-        .setAccepted(SharedValueMapper.write(memory.accepted()))
-        .setGoal(GoalMapper.write(memory.goal()))
-        .setBirth(memory.birth())
-        .setForgotten(memory.forgotten())
+        .setEnrolled(memory.born())
+        .setAccepted(OrderMapper.write(memory.accepted()))
+        .setGoal(OrderMapper.write(memory.goal()))
+        .setEnrolmentIndex(memory.birth())
+        .setHighestVoidGrant(memory.forgotten())
         .setRebuilt(memory.rebuilt())
         .setAttempted(memory.attempted().number())
         .setToken(memory.token())
@@ -61,14 +61,14 @@ public final class AgentMemoryMapper {
 
   private static Optional<AgentMemory> read(
       dev.primacy.api.v1.AgentMemory memory, RecordCopy record) {
-    return GoalMapper.read(memory.getGoal())
+    return OrderMapper.read(memory.getGoal())
         .map(goal ->
             new AgentMemory(
-                memory.getBorn(),
-                SharedValueMapper.read(memory.getAccepted()),
+                memory.getEnrolled(),
+                OrderMapper.read(memory.getAccepted()),
                 goal,
-                memory.getBirth(),
-                memory.getForgotten(),
+                memory.getEnrolmentIndex(),
+                memory.getHighestVoidGrant(),
                 memory.getRebuilt(),
                 new Epoch(memory.getAttempted()),
                 memory.getToken(),

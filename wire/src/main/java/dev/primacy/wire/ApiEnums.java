@@ -37,8 +37,11 @@ import dev.primacy.core.decision.SwitchoverWarning;
 import dev.primacy.core.enums.EnumMapping;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.recovery.RecoveryPlan;
+import java.util.Locale;
 
-/** The enums of {@code core} that the API shows, each paired with the API's enum. */
+/**
+ * The enums of {@code core} that the API shows or the log stores, each paired with the API's enum.
+ */
 public final class ApiEnums {
 
   public static final EnumMapping<StalledCommits.Absence, Absence> ABSENCE =
@@ -107,4 +110,9 @@ public final class ApiEnums {
       EnumMapping.of(SwitchoverWarning.Kind.class, PreflightWarningKind.class);
 
   private ApiEnums() {}
+
+  /** Returns an enum constant as the value of a metric label. */
+  public static String label(Enum<?> word) {
+    return word.name().toLowerCase(Locale.ROOT);
+  }
 }

@@ -35,7 +35,7 @@ public final class ClusterStatusMapper {
             .setVerdict(ApiEnums.VERDICT.write(view.judgement().verdict()))
             .setBegunEpoch(state.epoch().number())
             .setRevision(state.revision())
-            .setPolicy(ApiValueMapper.policy(state.policy()))
+            .setPolicy(ValueMapper.write(state.policy()))
             .setFailoverBudget(failoverBudget(view));
     state
         .confirmed()
@@ -44,12 +44,10 @@ public final class ClusterStatusMapper {
                 .setEpoch(reign.epoch().number())
                 .setPrimary(reign.primary().name())
                 .setDurability(durability(state.reigns().getLast())));
-    StalledCommits.of(view).map(ApiValueMapper::commitWait).ifPresent(builder::setCommitWait);
+    StalledCommits.of(view).map(ClusterStatusMapper::commitWait).ifPresent(builder::setCommitWait);
     state.systemId().ifPresent(id -> builder.setSystemId(Long.toUnsignedString(id)));
     waiting.map(ApiEnums.NO_ACTION_REASON::write).ifPresent(builder::setWaiting);
-    view.judgement().evidence().stream()
-        .map(ApiValueMapper::sighting)
-        .forEach(builder::addEvidence);
+    view.judgement().evidence().stream().map(OperationMapper::write).forEach(builder::addEvidence);
     Optional<FailoverReadiness> readiness = FailoverReadiness.of(view);
     readiness.map(FailoverReadiness::possible).ifPresent(builder::setFailoverPossible);
     readiness
@@ -114,5 +112,20 @@ public final class ClusterStatusMapper {
             .formatted(
                 rule.required(),
                 String.join(" ", rule.syncStandbys().stream().map(a -> a.node().name()).toList()));
+  }
+
+  private static dev.primacy.api.v1.CommitWait commitWait(StalledCommits wait) {
+    var builder =
+        dev.primacy.api.v1.CommitWait.newBuilder()
+            .setMillis(wait.lasting().toMillis())
+            .setRequired(wait.required());
+    for (StalledCommits.Missing missing : wait.missing()) {
+      builder
+          .addMissingBuilder()
+          .setNode(missing.node().name())
+          .setAbsence(ApiEnums.ABSENCE.write(missing.absence()));
+    }
+    wait.untilAsyncFallback().ifPresent(left -> builder.setAsyncFallbackInMillis(left.toMillis()));
+    return builder.build();
   }
 }

@@ -1,14 +1,34 @@
 package dev.primacy.wire;
 
+import dev.primacy.api.v1.Cause;
+import dev.primacy.api.v1.Choice;
 import dev.primacy.api.v1.CompletenessKind;
+import dev.primacy.api.v1.Count;
 import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.OrderRecord;
 import dev.primacy.core.cluster.Completeness;
+import dev.primacy.core.cluster.Completeness.FinalPosition;
+import dev.primacy.core.cluster.Completeness.FloorHeld;
+import dev.primacy.core.cluster.Completeness.LaterMarker;
+import dev.primacy.core.cluster.Completeness.LaterPosition;
+import dev.primacy.core.cluster.Completeness.LaterTimeline;
+import dev.primacy.core.cluster.Completeness.LossAccepted;
+import dev.primacy.core.cluster.Completeness.OwnPrimary;
+import dev.primacy.core.cluster.Completeness.VouchedFor;
+import dev.primacy.core.cluster.Epoch;
 import dev.primacy.core.cluster.EpochCause;
 import dev.primacy.core.cluster.FencingEvidence;
+import dev.primacy.core.cluster.FencingEvidence.AgentConfirmed;
+import dev.primacy.core.cluster.FencingEvidence.Earlier;
+import dev.primacy.core.cluster.FencingEvidence.LeaseExpired;
+import dev.primacy.core.cluster.FencingEvidence.OperatorOverride;
+import dev.primacy.core.cluster.FencingEvidence.QuorumDetached;
+import dev.primacy.core.cluster.FencingEvidence.SelfChosen;
 import dev.primacy.core.cluster.ForcedFailover;
+import dev.primacy.core.cluster.ForcedFailover.Accepted;
 import dev.primacy.core.cluster.Loss;
 import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.cluster.Observation;
 import dev.primacy.core.cluster.OperationProblem;
 import dev.primacy.core.cluster.OperationRecord;
 import dev.primacy.core.cluster.PhaseTime;
@@ -17,184 +37,210 @@ import dev.primacy.core.cluster.PrimaryChoice;
 import dev.primacy.core.cluster.Ranked;
 import dev.primacy.core.cluster.RecordedOrder;
 import dev.primacy.core.cluster.Switchover;
+import java.util.Optional;
 
 /**
- * Converts one logged operation to the API message for operators, with its evidence, ranking,
- * fences and phase times.
+ * Converts operations and their evidence to protobuf and back, for the API and for the Raft log.
+ * Reading a value that this build does not know throws {@link IllegalArgumentException}.
  */
 public final class OperationMapper {
-
   private OperationMapper() {}
 
-  public static dev.primacy.api.v1.OperationRecord of(OperationRecord record) {
-    dev.primacy.api.v1.OperationRecord.Builder builder =
+  public static dev.primacy.api.v1.OperationRecord write(OperationRecord record) {
+    var builder =
         dev.primacy.api.v1.OperationRecord.newBuilder()
             .setId(record.id())
             .setEpoch(record.epoch().number())
-            .setOutcome(ApiEnums.OUTCOME.write(record.outcome()))
-            .setCause(cause(record.cause()))
+            .setCause(write(record.cause()))
             .setBegunAtMillis(record.begunAtMillis())
+            .setOutcome(ApiEnums.OUTCOME.write(record.outcome()))
             .setConfirmedAtMillis(record.confirmedAtMillis());
-    record.planned().map(OperationMapper::planned).ifPresent(builder::setPlanned);
-    record.problem().map(OperationMapper::problem).ifPresent(builder::setProblem);
-    record.forced().map(OperationMapper::forced).ifPresent(builder::setForced);
-    record.losses().stream().map(OperationMapper::loss).forEach(builder::addLosses);
-    record.choice().map(OperationMapper::choice).ifPresent(builder::setChoice);
-    record.phaseTimes().stream().map(OperationMapper::mark).forEach(builder::addPhaseTimes);
+    record.choice().ifPresent(choice -> builder.setChoice(write(choice)));
+    record.planned().ifPresent(order -> builder.setPlanned(write(order)));
+    record.problem().map(OperationMapper::write).ifPresent(builder::setProblem);
+    record.forced().map(OperationMapper::write).ifPresent(builder::setForced);
+    record.losses().forEach(loss -> builder.addLosses(write(loss)));
+    record.phaseTimes().forEach(mark -> builder.addPhaseTimes(write(mark)));
     return builder.build();
   }
 
-  private static dev.primacy.api.v1.SwitchoverOrder planned(Switchover order) {
-    return dev.primacy.api.v1.SwitchoverOrder.newBuilder()
-        .setFrom(order.from().name())
-        .setTo(order.to().name())
-        .setRequestedBy(order.requestedBy())
-        .build();
+  public static OperationRecord read(dev.primacy.api.v1.OperationRecord record) {
+    return new OperationRecord(
+        record.getId(),
+        new Epoch(record.getEpoch()),
+        read(record.getCause()),
+        record.hasPlanned() ? Optional.of(read(record.getPlanned())) : Optional.empty(),
+        record.getBegunAtMillis(),
+        record.hasChoice() ? Optional.of(read(record.getChoice())) : Optional.empty(),
+        ApiEnums.OUTCOME.read(record.getOutcome()),
+        record.getConfirmedAtMillis(),
+        record.getPhaseTimesList().stream().map(OperationMapper::read).toList(),
+        record.hasProblem() ? Optional.of(read(record.getProblem())) : Optional.empty(),
+        record.hasForced() ? Optional.of(read(record.getForced())) : Optional.empty(),
+        record.getLossesList().stream().map(OperationMapper::read).toList());
   }
 
-  private static dev.primacy.api.v1.OperationProblem problem(OperationProblem problem) {
-    dev.primacy.api.v1.OperationProblem.Builder builder =
-        dev.primacy.api.v1.OperationProblem.newBuilder()
-            .setKind(ApiEnums.PROBLEM.write(problem.kind()))
-            .setBytes(problem.bytes())
-            .setHeldUpBy(problem.heldUpBy())
-            .addAllNodes(problem.nodes().stream().map(NodeId::name).toList());
-    problem.verdict().map(ApiEnums.VERDICT::write).ifPresent(builder::setVerdict);
-    return builder.build();
-  }
-
-  private static dev.primacy.api.v1.ForcedFailoverOrder forced(ForcedFailover order) {
-    dev.primacy.api.v1.ForcedFailoverOrder.Builder builder =
-        dev.primacy.api.v1.ForcedFailoverOrder.newBuilder()
-            .setFrom(order.from().name())
-            .setTo(order.to().name())
-            .setRequestedBy(order.requestedBy())
-            .setFromIsDown(order.fromIsDown());
-    order
-        .accepted()
-        .ifPresent(accepted -> {
-          builder.setAcceptedBytes(accepted.bytes());
-          accepted.seen().map(ApiValueMapper::position).ifPresent(builder::setSeen);
-        });
-    return builder.build();
-  }
-
-  private static dev.primacy.api.v1.Loss loss(Loss loss) {
-    dev.primacy.api.v1.Loss.Builder builder =
-        dev.primacy.api.v1.Loss.newBuilder()
-            .setPrimary(loss.primary().name())
-            .setKept(ApiValueMapper.position(new Position(loss.timeline(), loss.kept())));
-    loss.bytes().ifPresent(builder::setBytes);
-    return builder.build();
-  }
-
-  private static dev.primacy.api.v1.Cause cause(EpochCause cause) {
-    return dev.primacy.api.v1.Cause.newBuilder()
+  public static Cause write(EpochCause cause) {
+    return Cause.newBuilder()
         .setNode(cause.node().name())
         .setVerdict(ApiEnums.VERDICT.write(cause.verdict()))
-        .addAllEvidence(cause.evidence().stream().map(ApiValueMapper::sighting).toList())
+        .addAllEvidence(cause.evidence().stream().map(OperationMapper::write).toList())
         .build();
   }
 
-  private static dev.primacy.api.v1.PhaseTime mark(PhaseTime mark) {
-    return dev.primacy.api.v1.PhaseTime.newBuilder()
-        .setPhase(ApiEnums.OPERATION_PHASE.write(mark.phase()))
-        .setMillis(mark.millis())
+  public static EpochCause read(Cause cause) {
+    return new EpochCause(
+        new NodeId(cause.getNode()),
+        ApiEnums.VERDICT.read(cause.getVerdict()),
+        cause.getEvidenceList().stream()
+            .map(s ->
+                new Observation(
+                    s.getObserver(),
+                    ApiEnums.SEEN.read(s.getSeen()),
+                    s.getMillisAgo(),
+                    s.getHeldUpBy()))
+            .toList());
+  }
+
+  public static dev.primacy.api.v1.Observation write(Observation observation) {
+    return dev.primacy.api.v1.Observation.newBuilder()
+        .setObserver(observation.observer())
+        .setHeldUpBy(observation.heldUpBy())
+        .setSeen(ApiEnums.SEEN.write(observation.seen()))
+        .setMillisAgo(observation.millisAgo())
         .build();
   }
 
-  private static dev.primacy.api.v1.Choice choice(PrimaryChoice choice) {
-    return dev.primacy.api.v1.Choice.newBuilder()
-        .setCandidate(choice.candidate().name())
-        .setOrigin(ApiEnums.ORIGIN.write(choice.origin()))
-        .setPosition(ApiValueMapper.position(choice.position()))
-        .addAllFences(choice.fences().stream().map(OperationMapper::fence).toList())
-        .addAllCompleteness(
-            choice.completeness().stream().map(OperationMapper::completeness).toList())
-        .addAllRanking(choice.ranking().stream().map(OperationMapper::ranked).toList())
-        .addAllFollowers(choice.followers().stream().map(NodeId::name).toList())
-        .setRequired(choice.required())
-        .addAllHistory(choice.lineage().branches().stream().map(ApiValueMapper::position).toList())
-        .build();
+  public static Choice write(PrimaryChoice choice) {
+    var builder =
+        Choice.newBuilder()
+            .setCandidate(choice.candidate().name())
+            .setOrigin(ApiEnums.ORIGIN.write(choice.origin()))
+            .setPosition(ValueMapper.write(choice.position()))
+            .setLineage(ValueMapper.write(choice.lineage()))
+            .setRequired(choice.required());
+    choice.fences().forEach(fence -> builder.addFences(write(fence)));
+    choice.completeness().forEach(proof -> builder.addCompleteness(write(proof)));
+    choice.ranking().forEach(ranked -> builder.addRanking(write(ranked)));
+    choice.followers().forEach(node -> builder.addFollowers(node.name()));
+    return builder.build();
   }
 
-  private static dev.primacy.api.v1.FencingEvidence fence(FencingEvidence fence) {
-    dev.primacy.api.v1.FencingEvidence.Builder builder =
+  public static PrimaryChoice read(Choice choice) {
+    return new PrimaryChoice(
+        new NodeId(choice.getCandidate()),
+        ApiEnums.ORIGIN.read(choice.getOrigin()),
+        ValueMapper.read(choice.getPosition()),
+        ValueMapper.read(choice.getLineage()),
+        choice.getFencesList().stream().map(OperationMapper::read).toList(),
+        choice.getCompletenessList().stream().map(OperationMapper::read).toList(),
+        choice.getRankingList().stream().map(OperationMapper::read).toList(),
+        choice.getFollowersList().stream().map(NodeId::new).toList(),
+        choice.getRequired());
+  }
+
+  private static dev.primacy.api.v1.FencingEvidence write(FencingEvidence fence) {
+    var builder =
         dev.primacy.api.v1.FencingEvidence.newBuilder()
             .setEpoch(fence.epoch().number())
             .setPrimary(fence.primary().name());
     switch (fence) {
-      case FencingEvidence.QuorumDetached q ->
+      case QuorumDetached q ->
           builder
               .setKind(FencingEvidenceKind.FENCING_EVIDENCE_KIND_QUORUM_DETACHED)
-              .addAllCounts(q.counts().stream().map(OperationMapper::count).toList());
-      case FencingEvidence.AgentConfirmed _ ->
+              .addAllCounts(q.counts().stream().map(OperationMapper::write).toList());
+      case AgentConfirmed _ ->
           builder.setKind(FencingEvidenceKind.FENCING_EVIDENCE_KIND_AGENT_CONFIRMED);
-      case FencingEvidence.SelfChosen _ ->
-          builder.setKind(FencingEvidenceKind.FENCING_EVIDENCE_KIND_SELF_CHOSEN);
-      case FencingEvidence.OperatorOverride o ->
+      case SelfChosen _ -> builder.setKind(FencingEvidenceKind.FENCING_EVIDENCE_KIND_SELF_CHOSEN);
+      case OperatorOverride o ->
           builder
               .setKind(FencingEvidenceKind.FENCING_EVIDENCE_KIND_OPERATOR_OVERRIDE)
               .setRequestedBy(o.requestedBy());
-      case FencingEvidence.LeaseExpired l ->
+      case LeaseExpired l ->
           builder
               .setKind(FencingEvidenceKind.FENCING_EVIDENCE_KIND_LEASE_EXPIRED)
-              .addAllCounts(l.counts().stream().map(OperationMapper::count).toList());
-      case FencingEvidence.Earlier _ ->
-          builder.setKind(FencingEvidenceKind.FENCING_EVIDENCE_KIND_EARLIER);
+              .addAllCounts(l.counts().stream().map(OperationMapper::write).toList());
+      case Earlier _ -> builder.setKind(FencingEvidenceKind.FENCING_EVIDENCE_KIND_EARLIER);
     }
     return builder.build();
   }
 
-  private static dev.primacy.api.v1.Count count(FencingEvidence.Count count) {
-    return dev.primacy.api.v1.Count.newBuilder()
+  private static FencingEvidence read(dev.primacy.api.v1.FencingEvidence message) {
+    Epoch epoch = new Epoch(message.getEpoch());
+    NodeId primary = new NodeId(message.getPrimary());
+    var counts = message.getCountsList().stream().map(OperationMapper::read).toList();
+    FencingEvidence fence =
+        switch (message.getKind()) {
+          case FENCING_EVIDENCE_KIND_QUORUM_DETACHED -> new QuorumDetached(epoch, primary, counts);
+          case FENCING_EVIDENCE_KIND_AGENT_CONFIRMED -> new AgentConfirmed(epoch, primary);
+          case FENCING_EVIDENCE_KIND_SELF_CHOSEN -> new SelfChosen(epoch, primary);
+          case FENCING_EVIDENCE_KIND_OPERATOR_OVERRIDE ->
+              new OperatorOverride(epoch, primary, message.getRequestedBy());
+          case FENCING_EVIDENCE_KIND_LEASE_EXPIRED -> new LeaseExpired(epoch, primary, counts);
+          case FENCING_EVIDENCE_KIND_EARLIER -> new Earlier(epoch, primary);
+          case FENCING_EVIDENCE_KIND_UNSPECIFIED, UNRECOGNIZED ->
+              throw new IllegalArgumentException("unknown kind of fence");
+        };
+    ValueMapper.requireFullyRead(message, write(fence));
+    return fence;
+  }
+
+  private static Count write(FencingEvidence.Count count) {
+    return Count.newBuilder()
         .setRule(count.rule())
         .addAllCounted(count.counted().stream().map(NodeId::name).toList())
         .setNeeded(count.needed())
         .build();
   }
 
-  private static dev.primacy.api.v1.Completeness completeness(Completeness completeness) {
-    dev.primacy.api.v1.Completeness.Builder builder =
+  private static FencingEvidence.Count read(Count count) {
+    return new FencingEvidence.Count(
+        count.getRule(),
+        count.getCountedList().stream().map(NodeId::new).toList(),
+        count.getNeeded());
+  }
+
+  private static dev.primacy.api.v1.Completeness write(Completeness completeness) {
+    var builder =
         dev.primacy.api.v1.Completeness.newBuilder().setEpoch(completeness.epoch().number());
     switch (completeness) {
-      case Completeness.VouchedFor v ->
+      case VouchedFor v ->
           builder
-              .setKind(CompletenessKind.COMPLETENESS_KIND_VOUCHED_FOR)
-              .setCount(count(v.count()));
-      case Completeness.LaterTimeline l ->
+              .setKind(CompletenessKind.COMPLETENESS_KIND_QUORUM_INTACT)
+              .setCount(write(v.count()));
+      case LaterTimeline l ->
           builder
               .setKind(CompletenessKind.COMPLETENESS_KIND_LATER_TIMELINE)
               .setLaterEpoch(l.later().number())
               .setCandidate(l.candidate().name());
-      case Completeness.LaterPosition l ->
+      case LaterPosition l ->
           builder
               .setKind(CompletenessKind.COMPLETENESS_KIND_LATER_POSITION)
               .setLaterEpoch(l.later().number())
               .setCandidate(l.candidate().name());
-      case Completeness.LaterMarker l ->
+      case LaterMarker l ->
           builder
               .setKind(CompletenessKind.COMPLETENESS_KIND_LATER_MARKER)
               .setLaterEpoch(l.later().number())
               .setCandidate(l.candidate().name());
-      case Completeness.OwnPrimary o ->
+      case OwnPrimary o ->
           builder
               .setKind(CompletenessKind.COMPLETENESS_KIND_OWN_PRIMARY)
               .setCandidate(o.candidate().name());
-      case Completeness.FinalPosition f ->
+      case FinalPosition f ->
           builder
               .setKind(CompletenessKind.COMPLETENESS_KIND_FINAL_POSITION)
               .setCandidate(f.candidate().name())
-              .setPosition(ApiValueMapper.position(f.end()));
-      case Completeness.LossAccepted l ->
-          builder
-              .setKind(CompletenessKind.COMPLETENESS_KIND_LOSS_ACCEPTED)
-              .setCandidate(l.candidate().name())
-              .setDistanceBytes(l.distanceBytes().orElse(0L))
-              .setDistanceUnknown(l.distanceBytes().isEmpty())
-              .setAcceptedBytes(l.acceptedBytes())
-              .setRequestedBy(l.requestedBy());
-      case Completeness.FloorHeld f ->
+              .setPosition(ValueMapper.write(f.end()));
+      case LossAccepted l -> {
+        l.distanceBytes().ifPresent(builder::setDistanceBytes);
+        builder
+            .setKind(CompletenessKind.COMPLETENESS_KIND_LOSS_ACCEPTED)
+            .setCandidate(l.candidate().name())
+            .setAcceptedBytes(l.acceptedBytes())
+            .setRequestedBy(l.requestedBy());
+      }
+      case FloorHeld f ->
           builder
               .setKind(CompletenessKind.COMPLETENESS_KIND_FLOOR_HELD)
               .setCandidate(f.candidate().name())
@@ -205,15 +251,156 @@ public final class OperationMapper {
     return builder.build();
   }
 
-  private static dev.primacy.api.v1.Ranked ranked(Ranked ranked) {
+  private static Completeness read(dev.primacy.api.v1.Completeness message) {
+    Epoch epoch = new Epoch(message.getEpoch());
+    Epoch later = new Epoch(message.getLaterEpoch());
+    String node = message.getCandidate();
+    Completeness proof =
+        switch (message.getKind()) {
+          case COMPLETENESS_KIND_QUORUM_INTACT -> new VouchedFor(epoch, read(message.getCount()));
+          case COMPLETENESS_KIND_LATER_TIMELINE ->
+              new LaterTimeline(epoch, later, new NodeId(node));
+          case COMPLETENESS_KIND_LATER_POSITION ->
+              new LaterPosition(epoch, later, new NodeId(node));
+          case COMPLETENESS_KIND_LATER_MARKER -> new LaterMarker(epoch, later, new NodeId(node));
+          case COMPLETENESS_KIND_OWN_PRIMARY -> new OwnPrimary(epoch, new NodeId(node));
+          case COMPLETENESS_KIND_FINAL_POSITION ->
+              new FinalPosition(epoch, new NodeId(node), ValueMapper.read(message.getPosition()));
+          case COMPLETENESS_KIND_LOSS_ACCEPTED ->
+              new LossAccepted(
+                  epoch,
+                  new NodeId(node),
+                  message.hasDistanceBytes()
+                      ? Optional.of(message.getDistanceBytes())
+                      : Optional.empty(),
+                  message.getAcceptedBytes(),
+                  message.getRequestedBy());
+          case COMPLETENESS_KIND_FLOOR_HELD ->
+              new FloorHeld(
+                  epoch,
+                  message.getRule(),
+                  new NodeId(node),
+                  message.getDistanceBytes(),
+                  message.getUnseenBytes());
+          case COMPLETENESS_KIND_UNSPECIFIED, UNRECOGNIZED ->
+              throw new IllegalArgumentException("unknown kind of completeness");
+        };
+    ValueMapper.requireFullyRead(message, write(proof));
+    return proof;
+  }
+
+  private static dev.primacy.api.v1.Ranked write(Ranked ranked) {
     return dev.primacy.api.v1.Ranked.newBuilder()
         .setNode(ranked.node().name())
-        .setPosition(ApiValueMapper.position(ranked.position()))
+        .setPosition(ValueMapper.write(ranked.position()))
         .setStanding(ApiEnums.STANDING.write(ranked.standing()))
         .build();
   }
 
-  public static OrderRecord order(RecordedOrder order) {
+  private static Ranked read(dev.primacy.api.v1.Ranked ranked) {
+    return new Ranked(
+        new NodeId(ranked.getNode()),
+        ValueMapper.read(ranked.getPosition()),
+        ApiEnums.STANDING.read(ranked.getStanding()));
+  }
+
+  public static dev.primacy.api.v1.PhaseTime write(PhaseTime mark) {
+    return dev.primacy.api.v1.PhaseTime.newBuilder()
+        .setPhase(ApiEnums.OPERATION_PHASE.write(mark.phase()))
+        .setMillis(mark.millis())
+        .build();
+  }
+
+  public static PhaseTime read(dev.primacy.api.v1.PhaseTime mark) {
+    return new PhaseTime(ApiEnums.OPERATION_PHASE.read(mark.getPhase()), mark.getMillis());
+  }
+
+  public static dev.primacy.api.v1.OperationProblem write(OperationProblem problem) {
+    var builder =
+        dev.primacy.api.v1.OperationProblem.newBuilder()
+            .setKind(ApiEnums.PROBLEM.write(problem.kind()))
+            .setBytes(problem.bytes())
+            .setHeldUpBy(problem.heldUpBy());
+    problem.verdict().map(ApiEnums.VERDICT::write).ifPresent(builder::setVerdict);
+    problem.nodes().forEach(node -> builder.addNodes(node.name()));
+    return builder.build();
+  }
+
+  public static OperationProblem read(dev.primacy.api.v1.OperationProblem problem) {
+    boolean hasVerdict = problem.getVerdict() != dev.primacy.api.v1.Verdict.VERDICT_UNSPECIFIED;
+    return new OperationProblem(
+        ApiEnums.PROBLEM.read(problem.getKind()),
+        hasVerdict ? Optional.of(ApiEnums.VERDICT.read(problem.getVerdict())) : Optional.empty(),
+        problem.getBytes(),
+        problem.getNodesList().stream().map(NodeId::new).toList(),
+        problem.getHeldUpBy());
+  }
+
+  public static dev.primacy.api.v1.Switchover write(Switchover request) {
+    return dev.primacy.api.v1.Switchover.newBuilder()
+        .setFrom(request.from().name())
+        .setTo(request.to().name())
+        .setRequestedBy(request.requestedBy())
+        .build();
+  }
+
+  public static Switchover read(dev.primacy.api.v1.Switchover request) {
+    return new Switchover(
+        new NodeId(request.getFrom()), new NodeId(request.getTo()), request.getRequestedBy());
+  }
+
+  public static dev.primacy.api.v1.ForcedFailover write(ForcedFailover request) {
+    var builder =
+        dev.primacy.api.v1.ForcedFailover.newBuilder()
+            .setEpoch(request.epoch().number())
+            .setFrom(request.from().name())
+            .setTo(request.to().name())
+            .setRequestedBy(request.requestedBy())
+            .setFromIsDown(request.fromIsDown());
+    request
+        .accepted()
+        .ifPresent(accepted -> {
+          builder.setAcceptedBytes(accepted.bytes());
+          accepted.seen().map(ValueMapper::write).ifPresent(builder::setSeen);
+        });
+    return builder.build();
+  }
+
+  public static ForcedFailover read(dev.primacy.api.v1.ForcedFailover request) {
+    Optional<Position> seen =
+        request.hasSeen() ? Optional.of(ValueMapper.read(request.getSeen())) : Optional.empty();
+    return new ForcedFailover(
+        new Epoch(request.getEpoch()),
+        new NodeId(request.getFrom()),
+        new NodeId(request.getTo()),
+        request.getFromIsDown(),
+        request.hasAcceptedBytes()
+            ? Optional.of(new Accepted(request.getAcceptedBytes(), seen))
+            : Optional.empty(),
+        request.getRequestedBy());
+  }
+
+  private static dev.primacy.api.v1.Loss write(Loss loss) {
+    var builder =
+        dev.primacy.api.v1.Loss.newBuilder()
+            .setPrimary(loss.primary().name())
+            .setSyncStandbyGrant(loss.grant())
+            .setKept(ValueMapper.write(new Position(loss.timeline(), loss.kept())));
+    loss.bytes().ifPresent(builder::setBytes);
+    return builder.build();
+  }
+
+  private static Loss read(dev.primacy.api.v1.Loss loss) {
+    Position kept = ValueMapper.read(loss.getKept());
+    return new Loss(
+        new NodeId(loss.getPrimary()),
+        kept.timeline(),
+        loss.getSyncStandbyGrant(),
+        kept.lsn(),
+        loss.hasBytes() ? Optional.of(loss.getBytes()) : Optional.empty());
+  }
+
+  public static OrderRecord write(RecordedOrder order) {
     return OrderRecord.newBuilder()
         .setAtMillis(order.atMillis())
         .setCluster(order.cluster())
@@ -223,7 +410,7 @@ public final class OperationMapper {
         .build();
   }
 
-  public static RecordedOrder order(OrderRecord order) {
+  public static RecordedOrder read(OrderRecord order) {
     return new RecordedOrder(
         order.getAtMillis(),
         order.getCluster(),

@@ -1,24 +1,41 @@
 package dev.primacy.wire;
 
+import dev.primacy.api.v1.FollowLimit;
+import dev.primacy.api.v1.Goal.BePrimary;
+import dev.primacy.api.v1.Goal.BeStandby;
+import dev.primacy.api.v1.Goal.Bootstrap;
+import dev.primacy.api.v1.Goal.Detached;
+import dev.primacy.api.v1.Goal.Enrol;
+import dev.primacy.api.v1.Goal.Pledged;
+import dev.primacy.api.v1.Goal.PrepareSwitchover;
+import dev.primacy.api.v1.Goal.Rebuild;
+import dev.primacy.api.v1.Goal.StopPrimary;
+import dev.primacy.api.v1.Goal.Stopped;
+import dev.primacy.core.cluster.Epoch;
+import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.cluster.MaxWalEndToFollow;
+import dev.primacy.core.node.Goal;
 import dev.primacy.core.node.Incarnation;
 import dev.primacy.core.node.Lease;
 import dev.primacy.core.node.Order;
+import dev.primacy.core.node.OrderStamp;
 import dev.primacy.core.node.RecordCopy;
+import dev.primacy.core.time.MonoTime;
+import java.time.Duration;
 import java.util.Optional;
 
-/** Converts managers' orders to and from protobuf messages. */
+/** Converts managers' orders, with their goals, to protobuf and back. */
 public final class OrderMapper {
-
   private OrderMapper() {}
 
   public static dev.primacy.api.v1.Order write(Order order) {
-    dev.primacy.api.v1.Order.Builder builder =
+    var builder =
         dev.primacy.api.v1.Order.newBuilder()
-            .setStamp(SharedValueMapper.write(order.stamp()))
-            .setGoal(GoalMapper.write(order.goal()))
+            .setStamp(write(order.stamp()))
+            .setGoal(write(order.goal()))
             .setRecord(order.record().text());
-    order.provenFor().map(SharedValueMapper::write).ifPresent(builder::setProvenFor);
-    order.lease().map(SharedValueMapper::write).ifPresent(builder::setLease);
+    order.provenFor().map(OrderMapper::write).ifPresent(builder::setProvenFor);
+    order.lease().map(OrderMapper::write).ifPresent(builder::setLease);
     return builder.build();
   }
 
@@ -26,17 +43,13 @@ public final class OrderMapper {
   public static Optional<Order> read(dev.primacy.api.v1.Order order) {
     try {
       Optional<Incarnation> provenFor =
-          order.hasProvenFor()
-              ? Optional.of(SharedValueMapper.read(order.getProvenFor()))
-              : Optional.empty();
+          order.hasProvenFor() ? Optional.of(read(order.getProvenFor())) : Optional.empty();
       Optional<Lease> lease =
-          order.hasLease()
-              ? Optional.of(SharedValueMapper.read(order.getLease()))
-              : Optional.empty();
-      return GoalMapper.read(order.getGoal())
+          order.hasLease() ? Optional.of(read(order.getLease())) : Optional.empty();
+      return read(order.getGoal())
           .map(goal ->
               new Order(
-                  SharedValueMapper.read(order.getStamp()),
+                  read(order.getStamp()),
                   goal,
                   provenFor,
                   lease,
@@ -44,5 +57,156 @@ public final class OrderMapper {
     } catch (IllegalArgumentException e) {
       return Optional.empty();
     }
+  }
+
+  static dev.primacy.api.v1.Goal write(Goal goal) {
+    var builder = dev.primacy.api.v1.Goal.newBuilder();
+    switch (goal) {
+      case Goal.Enrol(long highest) ->
+          builder.setEnrol(Enrol.newBuilder().setHighestGrant(highest));
+      case Goal.Bootstrap(long token) ->
+          builder.setBootstrap(Bootstrap.newBuilder().setToken(token));
+      case Goal.BePrimary primary -> builder.setBePrimary(write(primary));
+      case Goal.BeStandby standby -> builder.setBeStandby(write(standby));
+      case Goal.Detached _ -> builder.setDetached(Detached.getDefaultInstance());
+      case Goal.Pledged _ -> builder.setPledged(Pledged.getDefaultInstance());
+      case Goal.PrepareSwitchover(Goal.BePrimary primary, long checkpoint) ->
+          builder.setPrepareSwitchover(
+              PrepareSwitchover.newBuilder()
+                  .setBePrimary(write(primary))
+                  .setCheckpoint(checkpoint));
+      case Goal.StopPrimary _ -> builder.setStopPrimary(StopPrimary.getDefaultInstance());
+      case Goal.Stopped _ -> builder.setStopped(Stopped.getDefaultInstance());
+      case Goal.Rebuild(long order, String source, long highest, boolean cloneOnly) ->
+          builder.setRebuild(
+              Rebuild.newBuilder()
+                  .setOrder(order)
+                  .setSource(source)
+                  .setHighestGrant(highest)
+                  .setCloneOnly(cloneOnly));
+    }
+    return builder.build();
+  }
+
+  /** Returns empty if this build does not know the kind of goal. */
+  static Optional<Goal> read(dev.primacy.api.v1.Goal goal) {
+    return switch (goal.getKindCase()) {
+      case ENROL -> Optional.of(new Goal.Enrol(goal.getEnrol().getHighestGrant()));
+      case BOOTSTRAP -> Optional.of(new Goal.Bootstrap(goal.getBootstrap().getToken()));
+      case BE_PRIMARY -> Optional.of(read(goal.getBePrimary()));
+      case BE_STANDBY -> Optional.of(read(goal.getBeStandby()));
+      case DETACHED -> Optional.of(new Goal.Detached());
+      case PLEDGED -> Optional.of(new Goal.Pledged());
+      case PREPARE_SWITCHOVER ->
+          Optional.of(
+              new Goal.PrepareSwitchover(
+                  read(goal.getPrepareSwitchover().getBePrimary()),
+                  goal.getPrepareSwitchover().getCheckpoint()));
+      case STOP_PRIMARY -> Optional.of(new Goal.StopPrimary());
+      case STOPPED -> Optional.of(new Goal.Stopped());
+      case REBUILD ->
+          Optional.of(
+              new Goal.Rebuild(
+                  goal.getRebuild().getOrder(),
+                  goal.getRebuild().getSource(),
+                  goal.getRebuild().getHighestGrant(),
+                  goal.getRebuild().getCloneOnly()));
+      case KIND_NOT_SET -> Optional.empty();
+    };
+  }
+
+  private static Goal.BePrimary read(BePrimary primary) {
+    return new Goal.BePrimary(
+        new Epoch(primary.getEpoch()),
+        ApiEnums.ORIGIN.read(primary.getOrigin()),
+        ValueMapper.read(primary.getTimeline()),
+        ValueMapper.read(primary.getFrom()),
+        primary.getNumber(),
+        ValueMapper.read(primary.getRule()),
+        primary.getDecision(),
+        primary.getLeased(),
+        primary.hasIsolationLimitNanos()
+            ? Optional.of(Duration.ofNanos(primary.getIsolationLimitNanos()))
+            : Optional.empty());
+  }
+
+  private static Goal read(BeStandby standby) {
+    Optional<Lsn> limit =
+        standby.getFollowLimit().hasLimit()
+            ? Optional.of(new Lsn(standby.getFollowLimit().getLimit()))
+            : Optional.empty();
+    return new Goal.BeStandby(
+        standby.getUpstream(),
+        ValueMapper.read(standby.getSyncStandbyGrant()),
+        new MaxWalEndToFollow(ValueMapper.read(standby.getFollowLimit().getLineage()), limit));
+  }
+
+  private static BePrimary write(Goal.BePrimary primary) {
+    var builder = BePrimary.newBuilder();
+    primary.isolationLimit().map(Duration::toNanos).ifPresent(builder::setIsolationLimitNanos);
+    return builder
+        .setEpoch(primary.epoch().number())
+        .setOrigin(ApiEnums.ORIGIN.write(primary.origin()))
+        .setTimeline(ValueMapper.write(primary.timeline()))
+        .setFrom(ValueMapper.write(primary.from()))
+        .setNumber(primary.number())
+        .setRule(ValueMapper.write(primary.rule()))
+        .setDecision(primary.decision())
+        .setLeased(primary.leased())
+        .build();
+  }
+
+  private static BeStandby write(Goal.BeStandby standby) {
+    var limit =
+        FollowLimit.newBuilder().setLineage(ValueMapper.write(standby.followLimit().lineage()));
+    standby.followLimit().limit().map(Lsn::value).ifPresent(limit::setLimit);
+    return BeStandby.newBuilder()
+        .setUpstream(standby.upstream())
+        .setSyncStandbyGrant(ValueMapper.write(standby.grant()))
+        .setFollowLimit(limit)
+        .build();
+  }
+
+  static dev.primacy.api.v1.OrderStamp write(OrderStamp stamp) {
+    return dev.primacy.api.v1.OrderStamp.newBuilder()
+        .setEpoch(stamp.epoch().number())
+        .setTerm(stamp.term())
+        .setIndex(stamp.index())
+        .setGeneration(ValueMapper.write(stamp.generation()))
+        .build();
+  }
+
+  static OrderStamp read(dev.primacy.api.v1.OrderStamp stamp) {
+    return new OrderStamp(
+        ValueMapper.read(stamp.getGeneration()),
+        new Epoch(stamp.getEpoch()),
+        stamp.getTerm(),
+        stamp.getIndex());
+  }
+
+  static dev.primacy.api.v1.Incarnation write(Incarnation incarnation) {
+    return dev.primacy.api.v1.Incarnation.newBuilder()
+        .setAgent(incarnation.agent())
+        .setServer(incarnation.server())
+        .build();
+  }
+
+  static Incarnation read(dev.primacy.api.v1.Incarnation incarnation) {
+    return new Incarnation(incarnation.getAgent(), incarnation.getServer());
+  }
+
+  static dev.primacy.api.v1.Lease write(Lease lease) {
+    return dev.primacy.api.v1.Lease.newBuilder()
+        .setAgent(lease.agent())
+        .setAskedNanos(lease.asked().nanos())
+        .setLengthMillis(lease.length().toMillis())
+        .build();
+  }
+
+  static Lease read(dev.primacy.api.v1.Lease lease) {
+    return new Lease(
+        lease.getAgent(),
+        new MonoTime(lease.getAskedNanos()),
+        Duration.ofMillis(lease.getLengthMillis()));
   }
 }

@@ -14,11 +14,11 @@ class DamagedInputTest {
   void reports() {
     DamagedInput.feed(
         input -> {
-          var _ = ReportReader.read(AgentReport.parseFrom(input));
+          var _ = ReportMapper.read(AgentReport.parseFrom(input));
         },
         RoundTripTest.servers()
             .map(server -> RoundTripTest.report(server, new Goal.Enrol(18)))
-            .map(report -> ReportWriter.write(report).toByteArray())
+            .map(report -> ReportMapper.write(report).toByteArray())
             .toArray(byte[][]::new));
   }
 
@@ -30,7 +30,7 @@ class DamagedInputTest {
           var _ = AgentMemoryMapper.read(AgentState.parseFrom(input));
         },
         RoundTripTest.goals()
-            .map(goal -> Order.newBuilder().setGoal(GoalMapper.write(goal)).build().toByteArray())
+            .map(goal -> Order.newBuilder().setGoal(OrderMapper.write(goal)).build().toByteArray())
             .toArray(byte[][]::new));
   }
 }

@@ -22,7 +22,7 @@ final class OperationMapperTest {
   @EnumSource
   void everyProblemOfTheLogReachesOperatorsWithItsValues(Kind kind) {
     OperationProblem shown =
-        OperationMapper.of(
+        OperationMapper.write(
                 with(
                     new dev.primacy.core.cluster.OperationProblem(
                         kind, Optional.of(Verdict.OVERLOADED), 17, List.of(NODE))))

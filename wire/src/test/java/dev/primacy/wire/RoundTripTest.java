@@ -168,7 +168,7 @@ class RoundTripTest {
     goals()
         .forEach(goal -> {
           AgentReport report = report(server, goal);
-          assertThat(ReportReader.read(ReportWriter.write(report))).contains(report);
+          assertThat(ReportMapper.read(ReportMapper.write(report))).contains(report);
         });
   }
 
@@ -182,7 +182,7 @@ class RoundTripTest {
   @Test
   void whatThisBuildDoesNotKnowIsNoOrderAndNoReport() {
     assertThat(OrderMapper.read(dev.primacy.api.v1.Order.getDefaultInstance())).isEmpty();
-    assertThat(ReportReader.read(dev.primacy.api.v1.AgentReport.getDefaultInstance())).isEmpty();
+    assertThat(ReportMapper.read(dev.primacy.api.v1.AgentReport.getDefaultInstance())).isEmpty();
     dev.primacy.api.v1.Order broken =
         OrderMapper.write(new Order(STAMP, new Goal.Stopped(), Optional.empty())).toBuilder()
             .setGoal(

@@ -13,8 +13,8 @@ import dev.primacy.api.v1.Observation;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.PhaseTime;
+import dev.primacy.api.v1.Position;
 import dev.primacy.api.v1.Ranked;
-import dev.primacy.api.v1.ShownPosition;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.output.Columns.Cell;
 import dev.primacy.cli.output.TerminalCapabilities.Tone;
@@ -215,7 +215,7 @@ public final class ExplainText {
     String recruit = proof.getCandidate();
     return "epoch %d: ".formatted(proof.getEpoch())
         + switch (proof.getKind()) {
-          case COMPLETENESS_KIND_VOUCHED_FOR ->
+          case COMPLETENESS_KIND_QUORUM_INTACT ->
               "enough synchronous standbys still hold what they acknowledged, "
                   + count(proof.getCount());
           case COMPLETENESS_KIND_LATER_TIMELINE ->
@@ -246,7 +246,7 @@ public final class ExplainText {
               "not proven; %s lacks %s, and %s accepted a loss of %d bytes"
                   .formatted(
                       recruit,
-                      proof.getDistanceUnknown()
+                      !proof.hasDistanceBytes()
                           ? "an unknown amount of WAL"
                           : proof.getDistanceBytes() + " bytes of the last known WAL",
                       proof.getRequestedBy(),
@@ -267,8 +267,8 @@ public final class ExplainText {
     lines.addAll(columns.lines());
   }
 
-  private static String position(ShownPosition position) {
-    return "timeline %d, %s".formatted(position.getTimeline(), position.getLsn());
+  private static String position(Position position) {
+    return "timeline %d, %s".formatted(position.getTimeline().getNumber(), position.getLsn());
   }
 
   private void addPhases(String since, List<PhaseTime> marks) {

@@ -2,10 +2,10 @@ package dev.primacy.cli.output;
 
 import dev.primacy.api.v1.FailoverFinding;
 import dev.primacy.api.v1.FailoverResponse;
-import dev.primacy.api.v1.ForcedFailoverOrder;
+import dev.primacy.api.v1.ForcedFailover;
 import dev.primacy.api.v1.Loss;
 import dev.primacy.api.v1.OperationRecord;
-import dev.primacy.api.v1.ShownPosition;
+import dev.primacy.api.v1.Position;
 import dev.primacy.api.v1.UnprovenRule;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,7 +62,9 @@ public final class ForcedFailoverText {
                 gap.getEpoch(),
                 ExplainText.rule(gap.getNumber()),
                 gap.getRule(),
-                gap.getVouchingCount() == 0 ? "none" : String.join(" ", gap.getVouchingList()),
+                gap.getIntactStandbysCount() == 0
+                    ? "none"
+                    : String.join(" ", gap.getIntactStandbysList()),
                 gap.getNeeded())
         + "; so %s may lack acknowledged commits".formatted(node);
   }
@@ -88,8 +90,8 @@ public final class ForcedFailoverText {
         "      anything that it wrote later would be lost too, and is not included");
   }
 
-  private static String position(ShownPosition position) {
-    return "timeline %d, %s".formatted(position.getTimeline(), position.getLsn());
+  private static String position(Position position) {
+    return "timeline %d, %s".formatted(position.getTimeline().getNumber(), position.getLsn());
   }
 
   /** Returns the result of a forced failover in one sentence. */
@@ -107,7 +109,7 @@ public final class ForcedFailoverText {
   }
 
   /** Returns what the operator confirmed when ordering the failover. */
-  static List<String> statements(ForcedFailoverOrder order) {
+  static List<String> statements(ForcedFailover order) {
     List<String> lines = new ArrayList<>();
     if (order.getFromIsDown()) {
       lines.add("%s confirmed that %s is down".formatted(order.getRequestedBy(), order.getFrom()));

@@ -19,12 +19,13 @@ import dev.primacy.api.v1.Origin;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.PhaseTime;
+import dev.primacy.api.v1.Position;
 import dev.primacy.api.v1.Ranked;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.Seen;
-import dev.primacy.api.v1.ShownPosition;
 import dev.primacy.api.v1.Standing;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.api.v1.Timeline;
 import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.TopologyPrimary;
@@ -130,7 +131,7 @@ public final class Answers {
         .addCompleteness(
             Completeness.newBuilder()
                 .setEpoch(1)
-                .setKind(CompletenessKind.COMPLETENESS_KIND_VOUCHED_FOR)
+                .setKind(CompletenessKind.COMPLETENESS_KIND_QUORUM_INTACT)
                 .setCount(count))
         .addRanking(ranked("n2", "0/5000060", Standing.STANDING_CHOSEN))
         .addRanking(ranked("n3", "0/5000028", Standing.STANDING_BEHIND))
@@ -147,8 +148,11 @@ public final class Answers {
         .build();
   }
 
-  private static ShownPosition position(String lsn) {
-    return ShownPosition.newBuilder().setTimeline(1).setLsn(lsn).build();
+  private static Position position(String lsn) {
+    return Position.newBuilder()
+        .setTimeline(Timeline.newBuilder().setNumber(1))
+        .setLsn(lsn)
+        .build();
   }
 
   private static PhaseTime mark(OperationPhase phase, long millis) {

@@ -10,7 +10,8 @@ import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.Loss;
 import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.OperationRecord;
-import dev.primacy.api.v1.ShownPosition;
+import dev.primacy.api.v1.Position;
+import dev.primacy.api.v1.Timeline;
 import dev.primacy.api.v1.Verdict;
 import java.time.ZoneOffset;
 import java.util.List;
@@ -33,8 +34,14 @@ final class TextTest {
         .setFencing(Fencing.FENCING_PROVABLE)
         .setLacksBytes(96)
         .setLossBoundBytes(32)
-        .setSeen(ShownPosition.newBuilder().setTimeline(1).setLsn("0/5000090"))
-        .setHeld(ShownPosition.newBuilder().setTimeline(1).setLsn("0/5000030"))
+        .setSeen(
+            Position.newBuilder()
+                .setTimeline(Timeline.newBuilder().setNumber(1))
+                .setLsn("0/5000090"))
+        .setHeld(
+            Position.newBuilder()
+                .setTimeline(Timeline.newBuilder().setNumber(1))
+                .setLsn("0/5000030"))
         .addGapsBuilder()
         .setEpoch(1)
         .setNumber(7)
@@ -87,7 +94,10 @@ final class TextTest {
         .setRequestedBy("ada")
         .setFromIsDown(true)
         .setAcceptedBytes(100)
-        .setSeen(ShownPosition.newBuilder().setTimeline(1).setLsn("0/5000090"));
+        .setSeen(
+            Position.newBuilder()
+                .setTimeline(Timeline.newBuilder().setNumber(1))
+                .setLsn("0/5000090"));
     forced
         .getChoiceBuilder()
         .getFencesBuilder(0)
@@ -104,7 +114,10 @@ final class TextTest {
     forced.addLosses(
         Loss.newBuilder()
             .setPrimary("n1")
-            .setKept(ShownPosition.newBuilder().setTimeline(1).setLsn("0/5000060"))
+            .setKept(
+                Position.newBuilder()
+                    .setTimeline(Timeline.newBuilder().setNumber(1))
+                    .setLsn("0/5000060"))
             .setBytes(72));
     ExplainResponse answer =
         ExplainResponse.newBuilder().setCluster("orders").setOperation(forced).build();

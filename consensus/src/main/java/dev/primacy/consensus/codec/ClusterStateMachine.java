@@ -6,8 +6,6 @@ import dev.primacy.consensus.UnknownFieldCheck;
 import dev.primacy.consensus.UnreadableException;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.Entry;
-import dev.primacy.core.cluster.Entry.Change;
-import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.log.v1.CommandProto;
 import dev.primacy.log.v1.StateProto;
 
@@ -37,14 +35,7 @@ public final class ClusterStateMachine
 
   @Override
   public int levelOf(Entry entry) {
-    return switch (entry.change()) {
-      case Change.CreateCluster _, Change.RecoverCluster _ -> 1;
-      case Change.InCluster in -> in.command() instanceof ReplicatedCommand.RemoveNode ? 2 : 1;
-      case Change.RecordOrder _ -> 2;
-      // A build that does not know this level must stop here, because entries of that level may
-      // follow.
-      case Change.RaiseFeatureLevel(int level) -> level;
-    };
+    return EntryCodec.levelOf(entry);
   }
 
   @Override

@@ -7,6 +7,9 @@ import dev.primacy.core.cluster.Epoch;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.log.v1.CommandProto;
+import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.OperationMapper;
+import dev.primacy.wire.ValueMapper;
 import java.util.Optional;
 
 /** Converts log entries, which managers propose, to protobuf and back. */
@@ -14,15 +17,26 @@ final class EntryCodec {
 
   private EntryCodec() {}
 
+  /** The feature level that a manager needs to apply the entry. */
+  static int levelOf(Entry entry) {
+    return switch (entry.change()) {
+      case Change.CreateCluster _, Change.RecoverCluster _ -> 1;
+      case Change.InCluster in -> in.command() instanceof ReplicatedCommand.RemoveNode ? 2 : 1;
+      case Change.RecordOrder _ -> 2;
+      // A build that does not know this level must stop here, because entries of that level may
+      // follow.
+      case Change.RaiseFeatureLevel(int level) -> level;
+    };
+  }
+
   static CommandProto.Entry write(Entry entry) {
-    CommandProto.Entry.Builder builder =
-        CommandProto.Entry.newBuilder().setAtMillis(entry.atMillis());
+    var builder = CommandProto.Entry.newBuilder().setAtMillis(entry.atMillis());
     switch (entry.change()) {
       case Change.CreateCluster(var cluster, var policy) ->
           builder.setCreateCluster(
               CommandProto.CreateCluster.newBuilder()
                   .setCluster(cluster.name())
-                  .setPolicy(SettingsCodec.write(policy)));
+                  .setPolicy(ValueMapper.write(policy)));
       case Change.InCluster(var cluster, var basis, var command) ->
           builder.setInCluster(
               CommandProto.InCluster.newBuilder()
@@ -33,9 +47,9 @@ final class EntryCodec {
           builder.setRecoverCluster(
               CommandProto.RecoverCluster.newBuilder()
                   .setRecord(StateCodec.write(record))
-                  .setGeneration(StateCodec.write(generation))
+                  .setGeneration(ValueMapper.write(generation))
                   .addAllGone(gone.stream().map(NodeId::name).toList()));
-      case Change.RecordOrder(var order) -> builder.setRecordOrder(OperatorOrderCodec.write(order));
+      case Change.RecordOrder(var order) -> builder.setRecordOrder(OperationMapper.write(order));
       case Change.RaiseFeatureLevel(var level) ->
           builder.setRaiseFeatureLevel(CommandProto.RaiseFeatureLevel.newBuilder().setLevel(level));
     }
@@ -48,7 +62,7 @@ final class EntryCodec {
           case CREATE_CLUSTER ->
               new Change.CreateCluster(
                   new ClusterId(entry.getCreateCluster().getCluster()),
-                  SettingsCodec.read(entry.getCreateCluster().getPolicy()));
+                  ValueMapper.read(entry.getCreateCluster().getPolicy()));
           case IN_CLUSTER ->
               new Change.InCluster(
                   new ClusterId(entry.getInCluster().getCluster()),
@@ -57,31 +71,30 @@ final class EntryCodec {
           case RECOVER_CLUSTER ->
               new Change.RecoverCluster(
                   StateCodec.read(entry.getRecoverCluster().getRecord()),
-                  StateCodec.read(entry.getRecoverCluster().getGeneration()),
+                  ValueMapper.read(entry.getRecoverCluster().getGeneration()),
                   entry.getRecoverCluster().getGoneList().stream().map(NodeId::new).toList());
           case RAISE_FEATURE_LEVEL ->
               new Change.RaiseFeatureLevel(entry.getRaiseFeatureLevel().getLevel());
-          case RECORD_ORDER ->
-              new Change.RecordOrder(OperatorOrderCodec.read(entry.getRecordOrder()));
-          case CHANGE_NOT_SET -> throw UnknownValues.kind("an entry");
+          case RECORD_ORDER -> new Change.RecordOrder(OperationMapper.read(entry.getRecordOrder()));
+          case CHANGE_NOT_SET -> throw new IllegalArgumentException("unknown kind of entry");
         };
     return new Entry(change, entry.getAtMillis());
   }
 
   private static CommandProto.Command write(ReplicatedCommand command) {
-    CommandProto.Command.Builder builder = CommandProto.Command.newBuilder();
+    var builder = CommandProto.Command.newBuilder();
     switch (command) {
       case ReplicatedCommand.Register(var node, var settings, var outdated) ->
           builder.setRegister(
               CommandProto.Register.newBuilder()
                   .setNode(node.name())
-                  .setSettings(SettingsCodec.write(settings))
+                  .setSettings(ValueMapper.write(settings))
                   .setOutdated(outdated));
       case ReplicatedCommand.UpdateSettings(var node, var settings) ->
-          builder.setDescribe(
+          builder.setUpdateSettings(
               CommandProto.UpdateSettings.newBuilder()
                   .setNode(node.name())
-                  .setSettings(SettingsCodec.write(settings)));
+                  .setSettings(ValueMapper.write(settings)));
       case ReplicatedCommand.Bootstrap(var node) ->
           builder.setBootstrap(CommandProto.Bootstrap.newBuilder().setNode(node.name()));
       case ReplicatedCommand.Bootstrapped(var systemId) ->
@@ -90,15 +103,14 @@ final class EntryCodec {
           builder.setBegin(
               CommandProto.BeginEpoch.newBuilder()
                   .setEpoch(epoch.number())
-                  .setCause(EvidenceCodec.write(cause)));
+                  .setCause(OperationMapper.write(cause)));
       case ReplicatedCommand.PrepareSwitchover(var order) ->
           builder.setPrepareSwitchover(
-              CommandProto.PrepareSwitchover.newBuilder()
-                  .setOrder(OperatorOrderCodec.write(order)));
+              CommandProto.PrepareSwitchover.newBuilder().setRequest(OperationMapper.write(order)));
       case ReplicatedCommand.CancelSwitchover(var problem) ->
           builder.setCancel(
               CommandProto.CancelSwitchover.newBuilder()
-                  .setProblem(OperationProblemCodec.write(problem)));
+                  .setProblem(OperationMapper.write(problem)));
       case ReplicatedCommand.StopPrimary(var epoch) ->
           builder.setStopPrimary(CommandProto.StopPrimary.newBuilder().setEpoch(epoch.number()));
       case ReplicatedCommand.BeginSwitchoverEpoch candidate ->
@@ -106,8 +118,8 @@ final class EntryCodec {
       case ReplicatedCommand.BeginForcedFailover(var order, var cause) ->
           builder.setForce(
               CommandProto.BeginForcedFailover.newBuilder()
-                  .setOrder(OperatorOrderCodec.write(order))
-                  .setCause(EvidenceCodec.write(cause)));
+                  .setRequest(OperationMapper.write(order))
+                  .setCause(OperationMapper.write(cause)));
       case ReplicatedCommand.MeasureLoss(var operation, var primary, var bytes) ->
           builder.setMeasureLoss(
               CommandProto.MeasureLoss.newBuilder()
@@ -118,11 +130,11 @@ final class EntryCodec {
           builder.setChoose(
               CommandProto.Choose.newBuilder()
                   .setEpoch(epoch.number())
-                  .setChoice(EvidenceCodec.write(choice)));
+                  .setChoice(OperationMapper.write(choice)));
       case ReplicatedCommand.Confirm confirm -> builder.setConfirm(write(confirm));
       case ReplicatedCommand.ChangeRule(var rule) ->
           builder.setChangeRule(
-              CommandProto.ChangeRule.newBuilder().setRule(PositionCodec.write(rule)));
+              CommandProto.ChangeRule.newBuilder().setRule(ValueMapper.write(rule)));
       case ReplicatedCommand.ActivateRule activate -> builder.setActivateRule(write(activate));
       case ReplicatedCommand.GrantSyncStandby(var node) ->
           builder.setGrantSyncStandby(
@@ -131,7 +143,7 @@ final class EntryCodec {
           builder.setOrderRebuild(
               CommandProto.OrderRebuild.newBuilder()
                   .setNode(node.name())
-                  .setReason(LogEnums.REBUILD_REASON.write(reason)));
+                  .setReason(ApiEnums.REBUILD_REASON.write(reason)));
       case ReplicatedCommand.RemoveNode(var node) ->
           builder.setRemoveNode(CommandProto.RemoveNode.newBuilder().setNode(node.name()));
       case ReplicatedCommand.ResumeFailovers _ ->
@@ -142,25 +154,24 @@ final class EntryCodec {
 
   private static CommandProto.BeginSwitchoverEpoch write(
       ReplicatedCommand.BeginSwitchoverEpoch candidate) {
-    CommandProto.BeginSwitchoverEpoch.Builder builder =
+    var builder =
         CommandProto.BeginSwitchoverEpoch.newBuilder().setPreferred(candidate.preferred().name());
-    candidate.problem().map(OperationProblemCodec::write).ifPresent(builder::setProblem);
+    candidate.problem().map(OperationMapper::write).ifPresent(builder::setProblem);
     return builder.build();
   }
 
   private static CommandProto.ConfirmEpoch write(ReplicatedCommand.Confirm confirm) {
-    CommandProto.ConfirmEpoch.Builder builder =
+    var builder =
         CommandProto.ConfirmEpoch.newBuilder()
             .setEpoch(confirm.epoch().number())
-            .setLineage(PositionCodec.write(confirm.lineage()));
-    confirm.phaseTimes().forEach(mark -> builder.addPhaseTimes(EvidenceCodec.write(mark)));
+            .setLineage(ValueMapper.write(confirm.lineage()));
+    confirm.phaseTimes().forEach(mark -> builder.addPhaseTimes(OperationMapper.write(mark)));
     return builder.build();
   }
 
   private static CommandProto.ActivateRule write(ReplicatedCommand.ActivateRule activate) {
-    CommandProto.ActivateRule.Builder builder =
-        CommandProto.ActivateRule.newBuilder().setNumber(activate.number());
-    activate.floor().ifPresent(floor -> builder.setFloor(PositionCodec.write(floor)));
+    var builder = CommandProto.ActivateRule.newBuilder().setNumber(activate.number());
+    activate.floor().ifPresent(floor -> builder.setFloor(StateCodec.write(floor)));
     return builder.build();
   }
 
@@ -169,12 +180,12 @@ final class EntryCodec {
       case REGISTER ->
           new ReplicatedCommand.Register(
               new NodeId(command.getRegister().getNode()),
-              SettingsCodec.read(command.getRegister().getSettings()),
+              ValueMapper.read(command.getRegister().getSettings()),
               command.getRegister().getOutdated());
-      case DESCRIBE ->
+      case UPDATE_SETTINGS ->
           new ReplicatedCommand.UpdateSettings(
-              new NodeId(command.getDescribe().getNode()),
-              SettingsCodec.read(command.getDescribe().getSettings()));
+              new NodeId(command.getUpdateSettings().getNode()),
+              ValueMapper.read(command.getUpdateSettings().getSettings()));
       case BOOTSTRAP ->
           new ReplicatedCommand.Bootstrap(new NodeId(command.getBootstrap().getNode()));
       case BOOTSTRAPPED ->
@@ -182,20 +193,20 @@ final class EntryCodec {
       case BEGIN ->
           new ReplicatedCommand.BeginEpoch(
               new Epoch(command.getBegin().getEpoch()),
-              EvidenceCodec.read(command.getBegin().getCause()));
+              OperationMapper.read(command.getBegin().getCause()));
       case PREPARE_SWITCHOVER ->
           new ReplicatedCommand.PrepareSwitchover(
-              OperatorOrderCodec.read(command.getPrepareSwitchover().getOrder()));
+              OperationMapper.read(command.getPrepareSwitchover().getRequest()));
       case CANCEL ->
           new ReplicatedCommand.CancelSwitchover(
-              OperationProblemCodec.read(command.getCancel().getProblem()));
+              OperationMapper.read(command.getCancel().getProblem()));
       case STOP_PRIMARY ->
           new ReplicatedCommand.StopPrimary(new Epoch(command.getStopPrimary().getEpoch()));
       case BEGIN_SWITCHOVER_EPOCH -> read(command.getBeginSwitchoverEpoch());
       case FORCE ->
           new ReplicatedCommand.BeginForcedFailover(
-              OperatorOrderCodec.read(command.getForce().getOrder()),
-              EvidenceCodec.read(command.getForce().getCause()));
+              OperationMapper.read(command.getForce().getRequest()),
+              OperationMapper.read(command.getForce().getCause()));
       case MEASURE_LOSS ->
           new ReplicatedCommand.MeasureLoss(
               command.getMeasureLoss().getOperation(),
@@ -204,10 +215,10 @@ final class EntryCodec {
       case CHOOSE ->
           new ReplicatedCommand.Choose(
               new Epoch(command.getChoose().getEpoch()),
-              EvidenceCodec.read(command.getChoose().getChoice()));
+              OperationMapper.read(command.getChoose().getChoice()));
       case CONFIRM -> read(command.getConfirm());
       case CHANGE_RULE ->
-          new ReplicatedCommand.ChangeRule(PositionCodec.read(command.getChangeRule().getRule()));
+          new ReplicatedCommand.ChangeRule(ValueMapper.read(command.getChangeRule().getRule()));
       case ACTIVATE_RULE -> read(command.getActivateRule());
       case GRANT_SYNC_STANDBY ->
           new ReplicatedCommand.GrantSyncStandby(
@@ -215,11 +226,11 @@ final class EntryCodec {
       case ORDER_REBUILD ->
           new ReplicatedCommand.OrderRebuild(
               new NodeId(command.getOrderRebuild().getNode()),
-              LogEnums.REBUILD_REASON.read(command.getOrderRebuild().getReason()));
+              ApiEnums.REBUILD_REASON.read(command.getOrderRebuild().getReason()));
       case RESUME_FAILOVERS -> new ReplicatedCommand.ResumeFailovers();
       case REMOVE_NODE ->
           new ReplicatedCommand.RemoveNode(new NodeId(command.getRemoveNode().getNode()));
-      case KIND_NOT_SET -> throw UnknownValues.kind("a command");
+      case KIND_NOT_SET -> throw new IllegalArgumentException("unknown kind of command");
     };
   }
 
@@ -227,22 +238,20 @@ final class EntryCodec {
     return new ReplicatedCommand.BeginSwitchoverEpoch(
         new NodeId(candidate.getPreferred()),
         candidate.hasProblem()
-            ? Optional.of(OperationProblemCodec.read(candidate.getProblem()))
+            ? Optional.of(OperationMapper.read(candidate.getProblem()))
             : Optional.empty());
   }
 
   private static ReplicatedCommand read(CommandProto.ConfirmEpoch confirm) {
     return new ReplicatedCommand.Confirm(
         new Epoch(confirm.getEpoch()),
-        PositionCodec.read(confirm.getLineage()),
-        confirm.getPhaseTimesList().stream().map(EvidenceCodec::read).toList());
+        ValueMapper.read(confirm.getLineage()),
+        confirm.getPhaseTimesList().stream().map(OperationMapper::read).toList());
   }
 
   private static ReplicatedCommand read(CommandProto.ActivateRule activate) {
     return new ReplicatedCommand.ActivateRule(
         activate.getNumber(),
-        activate.hasFloor()
-            ? Optional.of(PositionCodec.read(activate.getFloor()))
-            : Optional.empty());
+        activate.hasFloor() ? Optional.of(StateCodec.read(activate.getFloor())) : Optional.empty());
   }
 }

@@ -4,16 +4,23 @@ import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Epoch;
+import dev.primacy.core.cluster.LoggedDurabilityRule;
+import dev.primacy.core.cluster.LoggedDurabilityRule.Floor;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Nodes;
 import dev.primacy.core.cluster.Operation;
-import dev.primacy.core.cluster.OperationRecord;
+import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.PrimaryChoice;
 import dev.primacy.core.cluster.RecoveryGeneration;
 import dev.primacy.core.cluster.Reign;
 import dev.primacy.core.cluster.Switchover;
+import dev.primacy.core.cluster.Timeline;
+import dev.primacy.core.enums.EnumMapping;
 import dev.primacy.log.v1.StateProto;
+import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.OperationMapper;
+import dev.primacy.wire.ValueMapper;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -23,13 +30,18 @@ import java.util.TreeMap;
  */
 final class StateCodec {
 
+  private static final EnumMapping<
+          LoggedDurabilityRule.Stage, StateProto.LoggedDurabilityRule.Stage>
+      STAGE =
+          EnumMapping.of(
+              LoggedDurabilityRule.Stage.class, StateProto.LoggedDurabilityRule.Stage.class);
+
   private StateCodec() {}
 
   static StateProto.AllClusters write(AllClusters states) {
-    StateProto.AllClusters.Builder builder =
-        StateProto.AllClusters.newBuilder().setFeatureLevel(states.featureLevel());
+    var builder = StateProto.AllClusters.newBuilder().setFeatureLevel(states.featureLevel());
     states.byId().values().forEach(state -> builder.addClusters(write(state)));
-    states.orders().forEach(order -> builder.addOrders(OperatorOrderCodec.write(order)));
+    states.orders().forEach(order -> builder.addOrders(OperationMapper.write(order)));
     return builder.build();
   }
 
@@ -42,11 +54,11 @@ final class StateCodec {
     return new AllClusters(
         byId,
         states.getFeatureLevel(),
-        states.getOrdersList().stream().map(OperatorOrderCodec::read).toList());
+        states.getOrdersList().stream().map(OperationMapper::read).toList());
   }
 
   static StateProto.ClusterState write(ClusterState state) {
-    StateProto.ClusterState.Builder builder =
+    var builder =
         StateProto.ClusterState.newBuilder()
             .setId(state.id().name())
             .setEpoch(state.epoch().number())
@@ -54,50 +66,37 @@ final class StateCodec {
             .setLastGrant(state.lastGrant())
             .setFailovers(state.failovers())
             .setCrashes(state.crashes())
-            .setPolicy(SettingsCodec.write(state.policy()))
-            .setLabels(SettingsCodec.write(state.labels()))
+            .setPolicy(ValueMapper.write(state.policy()))
             .setRevision(state.revision());
     state.systemId().ifPresent(builder::setSystemId);
     if (!state.generation().equals(RecoveryGeneration.FIRST)) {
-      builder.setGeneration(write(state.generation()));
+      builder.setGeneration(ValueMapper.write(state.generation()));
     }
-    state.reigns().forEach(reign -> builder.addReigns(write(reign)));
+    state.reigns().forEach(reign -> builder.addPrimaryEpochs(write(reign)));
     state.nodes().byId().forEach((id, node) -> builder.addNodes(write(id, node)));
-    state.history().forEach(record -> builder.addHistory(write(record)));
+    state.history().forEach(record -> builder.addHistory(OperationMapper.write(record)));
     return builder.build();
   }
 
   static ClusterState read(StateProto.ClusterState state) {
     return new ClusterState(
         new ClusterId(state.getId()),
-        read(state.getGeneration()),
+        ValueMapper.read(state.getGeneration()),
         state.hasSystemId() ? OptionalLong.of(state.getSystemId()) : OptionalLong.empty(),
         new Epoch(state.getEpoch()),
         read(state.getOperation()),
-        state.getReignsList().stream().map(StateCodec::read).toList(),
+        state.getPrimaryEpochsList().stream().map(StateCodec::read).toList(),
         nodes(state),
         state.getLastGrant(),
         state.getFailovers(),
         state.getCrashes(),
-        SettingsCodec.read(state.getPolicy()),
-        SettingsCodec.read(state.getLabels()),
-        state.getHistoryList().stream().map(StateCodec::read).toList(),
+        ValueMapper.read(state.getPolicy()),
+        state.getHistoryList().stream().map(OperationMapper::read).toList(),
         state.getRevision());
   }
 
-  static StateProto.Generation write(RecoveryGeneration generation) {
-    return StateProto.Generation.newBuilder()
-        .setNumber(generation.number())
-        .setDraw(generation.draw())
-        .build();
-  }
-
-  static RecoveryGeneration read(StateProto.Generation generation) {
-    return new RecoveryGeneration(generation.getNumber(), generation.getDraw());
-  }
-
   private static StateProto.Operation write(Operation operation) {
-    StateProto.Operation.Builder builder = StateProto.Operation.newBuilder();
+    var builder = StateProto.Operation.newBuilder();
     switch (operation) {
       case Operation.Created _ ->
           builder.setCreated(StateProto.Operation.Created.getDefaultInstance());
@@ -108,30 +107,30 @@ final class StateCodec {
       case Operation.PreparingSwitchover(Switchover order, long index) ->
           builder.setPreparingSwitchover(
               StateProto.Operation.PreparingSwitchover.newBuilder()
-                  .setOrder(OperatorOrderCodec.write(order))
+                  .setRequest(OperationMapper.write(order))
                   .setIndex(index));
       case Operation.StoppingPrimary(Switchover order, long index) ->
           builder.setStoppingPrimary(
               StateProto.Operation.StoppingPrimary.newBuilder()
-                  .setOrder(OperatorOrderCodec.write(order))
+                  .setRequest(OperationMapper.write(order))
                   .setIndex(index));
       case Operation.ChoosingPrimary begun -> builder.setChoosingPrimary(write(begun));
       case Operation.Promoting(PrimaryChoice choice, long index) ->
           builder.setPromoting(
               StateProto.Operation.Promoting.newBuilder()
-                  .setChoice(EvidenceCodec.write(choice))
+                  .setChoice(OperationMapper.write(choice))
                   .setIndex(index));
     }
     return builder.build();
   }
 
   private static StateProto.Operation.ChoosingPrimary write(Operation.ChoosingPrimary begun) {
-    StateProto.Operation.ChoosingPrimary.Builder builder =
+    var builder =
         StateProto.Operation.ChoosingPrimary.newBuilder()
-            .setCause(EvidenceCodec.write(begun.cause()))
+            .setCause(OperationMapper.write(begun.cause()))
             .setIndex(begun.index());
     begun.preferred().ifPresent(node -> builder.setPreferred(node.name()));
-    begun.forced().map(OperatorOrderCodec::write).ifPresent(builder::setForced);
+    begun.forced().map(OperationMapper::write).ifPresent(builder::setForced);
     return builder.build();
   }
 
@@ -142,74 +141,74 @@ final class StateCodec {
       case STEADY -> new Operation.Steady();
       case PREPARING_SWITCHOVER ->
           new Operation.PreparingSwitchover(
-              OperatorOrderCodec.read(operation.getPreparingSwitchover().getOrder()),
+              OperationMapper.read(operation.getPreparingSwitchover().getRequest()),
               operation.getPreparingSwitchover().getIndex());
       case STOPPING_PRIMARY ->
           new Operation.StoppingPrimary(
-              OperatorOrderCodec.read(operation.getStoppingPrimary().getOrder()),
+              OperationMapper.read(operation.getStoppingPrimary().getRequest()),
               operation.getStoppingPrimary().getIndex());
       case CHOOSING_PRIMARY -> read(operation.getChoosingPrimary());
       case PROMOTING ->
           new Operation.Promoting(
-              EvidenceCodec.read(operation.getPromoting().getChoice()),
+              OperationMapper.read(operation.getPromoting().getChoice()),
               operation.getPromoting().getIndex());
-      case KIND_NOT_SET -> throw UnknownValues.kind("an operation");
+      case KIND_NOT_SET -> throw new IllegalArgumentException("unknown kind of operation");
     };
   }
 
   private static Operation read(StateProto.Operation.ChoosingPrimary begun) {
     return new Operation.ChoosingPrimary(
-        EvidenceCodec.read(begun.getCause()),
+        OperationMapper.read(begun.getCause()),
         begun.getIndex(),
         begun.hasPreferred() ? Optional.of(new NodeId(begun.getPreferred())) : Optional.empty(),
         begun.hasForced()
-            ? Optional.of(OperatorOrderCodec.read(begun.getForced()))
+            ? Optional.of(OperationMapper.read(begun.getForced()))
             : Optional.empty());
   }
 
-  private static StateProto.Reign write(Reign reign) {
-    StateProto.Reign.Builder builder =
-        StateProto.Reign.newBuilder()
+  private static StateProto.PrimaryEpoch write(Reign reign) {
+    var builder =
+        StateProto.PrimaryEpoch.newBuilder()
             .setEpoch(reign.epoch().number())
             .setPrimary(reign.primary().name())
-            .setOrigin(LogEnums.ORIGIN.write(reign.origin()))
+            .setOrigin(ApiEnums.ORIGIN.write(reign.origin()))
             .setDecision(reign.decision())
-            .setTimeline(PositionCodec.write(reign.timeline()))
+            .setTimeline(ValueMapper.write(reign.timeline()))
             .setSyncStandbyGrant(reign.grant())
-            .setStart(PositionCodec.write(reign.start()))
-            .setLineage(PositionCodec.write(reign.lineage()))
+            .setStart(ValueMapper.write(reign.start()))
+            .setLineage(ValueMapper.write(reign.lineage()))
             .setFenced(reign.fenced());
-    reign.rules().forEach(rule -> builder.addRules(PositionCodec.write(rule)));
+    reign.rules().forEach(rule -> builder.addRules(write(rule)));
     return builder.build();
   }
 
-  private static Reign read(StateProto.Reign reign) {
+  private static Reign read(StateProto.PrimaryEpoch reign) {
     return new Reign(
         new Epoch(reign.getEpoch()),
         new NodeId(reign.getPrimary()),
-        LogEnums.ORIGIN.read(reign.getOrigin()),
+        ApiEnums.ORIGIN.read(reign.getOrigin()),
         reign.getDecision(),
-        PositionCodec.read(reign.getTimeline()),
+        ValueMapper.read(reign.getTimeline()),
         reign.getSyncStandbyGrant(),
-        PositionCodec.read(reign.getStart()),
-        PositionCodec.read(reign.getLineage()),
-        reign.getRulesList().stream().map(PositionCodec::read).toList(),
+        ValueMapper.read(reign.getStart()),
+        ValueMapper.read(reign.getLineage()),
+        reign.getRulesList().stream().map(StateCodec::read).toList(),
         reign.getFenced());
   }
 
   private static StateProto.Node write(NodeId id, Node node) {
-    StateProto.Node.Builder builder =
+    var builder =
         StateProto.Node.newBuilder()
             .setId(id.name())
-            .setSettings(SettingsCodec.write(node.settings()))
+            .setSettings(ValueMapper.write(node.settings()))
             .setEnrolled(node.enrolled());
-    node.grant().ifPresent(grant -> builder.setSyncStandbyGrant(PositionCodec.write(grant)));
+    node.grant().ifPresent(grant -> builder.setSyncStandbyGrant(ValueMapper.write(grant)));
     node.rebuild()
         .ifPresent(rebuild ->
             builder.setRebuild(
                 StateProto.Node.Rebuild.newBuilder()
                     .setOrder(rebuild.order())
-                    .setReason(LogEnums.REBUILD_REASON.write(rebuild.reason()))
+                    .setReason(ApiEnums.REBUILD_REASON.write(rebuild.reason()))
                     .setVoidsData(rebuild.voidsData())));
     return builder.build();
   }
@@ -222,57 +221,56 @@ final class StateCodec {
 
   private static Node read(StateProto.Node node) {
     return new Node(
-        SettingsCodec.read(node.getSettings()),
+        ValueMapper.read(node.getSettings()),
         node.getEnrolled(),
         node.hasSyncStandbyGrant()
-            ? Optional.of(PositionCodec.read(node.getSyncStandbyGrant()))
+            ? Optional.of(ValueMapper.read(node.getSyncStandbyGrant()))
             : Optional.empty(),
         node.hasRebuild()
             ? Optional.of(
                 new Node.Rebuild(
                     node.getRebuild().getOrder(),
-                    LogEnums.REBUILD_REASON.read(node.getRebuild().getReason()),
+                    ApiEnums.REBUILD_REASON.read(node.getRebuild().getReason()),
                     node.getRebuild().getVoidsData()))
             : Optional.empty());
   }
 
-  private static StateProto.OperationRecord write(OperationRecord record) {
-    StateProto.OperationRecord.Builder builder =
-        StateProto.OperationRecord.newBuilder()
-            .setId(record.id())
-            .setEpoch(record.epoch().number())
-            .setCause(EvidenceCodec.write(record.cause()))
-            .setBegunAtMillis(record.begunAtMillis())
-            .setOutcome(LogEnums.OUTCOME.write(record.outcome()))
-            .setConfirmedAtMillis(record.confirmedAtMillis());
-    record.choice().ifPresent(choice -> builder.setChoice(EvidenceCodec.write(choice)));
-    record.planned().ifPresent(order -> builder.setPlanned(OperatorOrderCodec.write(order)));
-    record.problem().map(OperationProblemCodec::write).ifPresent(builder::setProblem);
-    record.forced().map(OperatorOrderCodec::write).ifPresent(builder::setForced);
-    record.losses().forEach(loss -> builder.addLosses(OperatorOrderCodec.write(loss)));
-    record.phaseTimes().forEach(mark -> builder.addPhaseTimes(EvidenceCodec.write(mark)));
+  static StateProto.LoggedDurabilityRule write(LoggedDurabilityRule rule) {
+    var builder =
+        StateProto.LoggedDurabilityRule.newBuilder()
+            .setNumber(rule.number())
+            .setRule(ValueMapper.write(rule.rule()))
+            .setStage(STAGE.write(rule.stage()));
+    rule.floor().ifPresent(floor -> builder.setFloor(write(floor)));
     return builder.build();
   }
 
-  private static OperationRecord read(StateProto.OperationRecord record) {
-    return new OperationRecord(
-        record.getId(),
-        new Epoch(record.getEpoch()),
-        EvidenceCodec.read(record.getCause()),
-        record.hasPlanned()
-            ? Optional.of(OperatorOrderCodec.read(record.getPlanned()))
-            : Optional.empty(),
-        record.getBegunAtMillis(),
-        record.hasChoice() ? Optional.of(EvidenceCodec.read(record.getChoice())) : Optional.empty(),
-        LogEnums.OUTCOME.read(record.getOutcome()),
-        record.getConfirmedAtMillis(),
-        record.getPhaseTimesList().stream().map(EvidenceCodec::read).toList(),
-        record.hasProblem()
-            ? Optional.of(OperationProblemCodec.read(record.getProblem()))
-            : Optional.empty(),
-        record.hasForced()
-            ? Optional.of(OperatorOrderCodec.read(record.getForced()))
-            : Optional.empty(),
-        record.getLossesList().stream().map(OperatorOrderCodec::read).toList());
+  static LoggedDurabilityRule read(StateProto.LoggedDurabilityRule rule) {
+    return new LoggedDurabilityRule(
+        rule.getNumber(),
+        ValueMapper.read(rule.getRule()),
+        STAGE.read(rule.getStage()),
+        rule.hasFloor() ? Optional.of(read(rule.getFloor())) : Optional.empty());
+  }
+
+  static StateProto.Floor write(Floor floor) {
+    var builder = StateProto.Floor.newBuilder();
+    switch (floor) {
+      case Floor.At(Position position) -> builder.setAt(ValueMapper.write(position));
+      case Floor.FirstWal(Timeline timeline) ->
+          builder.setFirstWalOfTimeline(ValueMapper.write(timeline));
+      case Floor.Marker(Epoch epoch) -> builder.setMarkerOfEpoch(epoch.number());
+    }
+    return builder.build();
+  }
+
+  static Floor read(StateProto.Floor floor) {
+    return switch (floor.getKindCase()) {
+      case AT -> new Floor.At(ValueMapper.read(floor.getAt()));
+      case FIRST_WAL_OF_TIMELINE ->
+          new Floor.FirstWal(ValueMapper.read(floor.getFirstWalOfTimeline()));
+      case MARKER_OF_EPOCH -> new Floor.Marker(new Epoch(floor.getMarkerOfEpoch()));
+      case KIND_NOT_SET -> throw new IllegalArgumentException("unknown kind of floor");
+    };
   }
 }

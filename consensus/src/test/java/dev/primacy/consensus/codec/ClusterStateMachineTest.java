@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
-import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.UnknownFieldSet;
+import dev.primacy.api.v1.Choice;
 import dev.primacy.consensus.UnreadableException;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
@@ -20,10 +20,10 @@ import dev.primacy.core.cluster.Operation;
 import dev.primacy.core.cluster.RecordedOrder;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.log.v1.CommandProto;
-import dev.primacy.log.v1.DomainProto;
 import dev.primacy.log.v1.StateProto;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -85,17 +85,42 @@ final class ClusterStateMachineTest {
   /** Protobuf writes a map in any order, and managers compare hashes of what they write. */
   @Test
   void nothingInAStateIsWrittenAsAMap() {
-    assertThat(List.of(StateProto.getDescriptor(), DomainProto.getDescriptor()))
-        .flatExtracting(FileDescriptor::getMessageTypes)
-        .flatExtracting(ClusterStateMachineTest::withNested)
-        .flatExtracting(Descriptor::getFields)
+    assertThat(fieldsWithin(StateProto.AllClusters.getDescriptor()))
         .noneMatch(FieldDescriptor::isMapField);
   }
 
-  private static List<Descriptor> withNested(Descriptor type) {
-    return Stream.concat(
-            Stream.of(type), type.getNestedTypes().stream().flatMap(t -> withNested(t).stream()))
-        .toList();
+  private static Stream<FieldDescriptor> fieldsWithin(Descriptor type) {
+    return type.getFields().stream()
+        .flatMap(field ->
+            field.getType() == FieldDescriptor.Type.MESSAGE
+                ? Stream.concat(Stream.of(field), fieldsWithin(field.getMessageType()))
+                : Stream.of(field));
+  }
+
+  @Test
+  void evidenceOfAnUnknownKindOrWithAFieldOfAnotherKindIsNotRead() {
+    CommandProto.Entry choose =
+        entries()
+            .map(entry -> EntryCodec.write((Entry) entry))
+            .filter(entry -> choice(entry.toBuilder()).getFencesCount() > 0)
+            .findFirst()
+            .orElseThrow();
+    List<Consumer<Choice.Builder>> changes =
+        List.of(
+            choice -> choice.getFencesBuilder(0).setKindValue(99),
+            choice -> choice.getFencesBuilder(0).setRequestedBy("alice").addCountsBuilder(),
+            choice -> choice.getCompletenessBuilder(0).setKindValue(99),
+            choice -> choice.getCompletenessBuilder(0).setLaterEpoch(7).setUnseenBytes(8));
+
+    for (Consumer<Choice.Builder> change : changes) {
+      CommandProto.Entry.Builder entry = choose.toBuilder();
+      change.accept(choice(entry));
+      assertUnreadable(entry.build().toByteArray());
+    }
+  }
+
+  private static Choice.Builder choice(CommandProto.Entry.Builder entry) {
+    return entry.getInClusterBuilder().getCommandBuilder().getChooseBuilder().getChoiceBuilder();
   }
 
   @Test

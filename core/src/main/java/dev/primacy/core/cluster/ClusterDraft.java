@@ -323,7 +323,6 @@ final class ClusterDraft {
         failovers,
         crashes,
         before.policy(),
-        before.labels(),
         history,
         index);
   }

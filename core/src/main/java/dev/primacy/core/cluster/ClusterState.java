@@ -62,7 +62,6 @@ public record ClusterState(
     int failovers,
     int crashes,
     Policy policy,
-    ClusterLabels labels,
     List<OperationRecord> history,
     long revision) {
 
@@ -84,7 +83,6 @@ public record ClusterState(
         0,
         0,
         policy,
-        ClusterLabels.NONE,
         List.of(),
         index);
   }
@@ -142,7 +140,6 @@ public record ClusterState(
         failovers,
         crashes,
         policy,
-        labels,
         history.subList(Math.max(0, history.size() - count), history.size()),
         revision);
   }

@@ -1,6 +1,7 @@
 package dev.primacy.core.cluster;
 
 import java.util.HexFormat;
+import java.util.Locale;
 
 /**
  * A byte position in WAL, which means nothing without its timeline. LSNs compare as unsigned
@@ -47,6 +48,8 @@ public record Lsn(long value) implements Comparable<Lsn> {
 
   @Override
   public String toString() {
-    return "%X/%X".formatted(value >>> 32, value & 0xFFFF_FFFFL);
+    // Every report and snapshot contains this text, and a format string is slow.
+    return (Long.toHexString(value >>> 32) + "/" + Long.toHexString(value & 0xFFFF_FFFFL))
+        .toUpperCase(Locale.ROOT);
   }
 }

@@ -183,7 +183,6 @@ public final class ClusterBuilder {
             state.failovers(),
             state.crashes(),
             state.policy(),
-            state.labels(),
             state.history(),
             state.revision());
     return this;

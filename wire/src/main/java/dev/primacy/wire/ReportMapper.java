@@ -1,0 +1,335 @@
+package dev.primacy.wire;
+
+import dev.primacy.api.v1.Copying;
+import dev.primacy.api.v1.HighWaterMark;
+import dev.primacy.api.v1.Loaded;
+import dev.primacy.api.v1.Server;
+import dev.primacy.api.v1.Shutdown;
+import dev.primacy.api.v1.Upstream;
+import dev.primacy.api.v1.Walsender;
+import dev.primacy.core.cluster.Address;
+import dev.primacy.core.cluster.ClusterId;
+import dev.primacy.core.cluster.Epoch;
+import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.cluster.Position;
+import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.observation.NodeHighWaterMark;
+import dev.primacy.core.time.MonoTime;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Converts agents' reports, and the high-water marks that managers keep of them, to protobuf and
+ * back.
+ */
+public final class ReportMapper {
+  private ReportMapper() {}
+
+  public static dev.primacy.api.v1.AgentReport write(AgentReport report) {
+    return dev.primacy.api.v1.AgentReport.newBuilder()
+        .setNode(report.node().name())
+        .setSettings(ValueMapper.write(report.settings()))
+        .setIncarnation(OrderMapper.write(report.incarnation()))
+        .setMemory(AgentMemoryMapper.write(report.memory()))
+        .setFacts(facts(report.facts()))
+        .setAskedNanos(report.asked().nanos())
+        .build();
+  }
+
+  /**
+   * Returns empty if the report has a value that this build does not know. Such a report proves
+   * nothing.
+   */
+  public static Optional<AgentReport> read(dev.primacy.api.v1.AgentReport report) {
+    try {
+      Optional<AgentMemory> memory = AgentMemoryMapper.read(report.getMemory());
+      Optional<LocalFacts> facts = facts(report.getFacts());
+      if (memory.isEmpty() || facts.isEmpty()) {
+        return Optional.empty();
+      }
+      return Optional.of(
+          new AgentReport(
+              new NodeId(report.getNode()),
+              settings(report.getSettings()),
+              OrderMapper.read(report.getIncarnation()),
+              memory.get(),
+              facts.get(),
+              new MonoTime(report.getAskedNanos())));
+    } catch (IllegalArgumentException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Reads the settings of an agent. A priority that only a newer build knows forbids promotion. */
+  private static NodeSettings settings(dev.primacy.api.v1.NodeSettings settings) {
+    PromotionPriority priority =
+        ApiEnums.PROMOTION_PRIORITY
+            .find(settings.getPromotion())
+            .orElse(
+                settings.getPromotionValue() == 0
+                    ? PromotionPriority.NEUTRAL
+                    : PromotionPriority.MUST_NOT);
+    requireAddress(settings.getAddress());
+    requireAddress(settings.getReplicationAddress());
+    return ValueMapper.read(
+        settings.toBuilder().setPromotion(ApiEnums.PROMOTION_PRIORITY.write(priority)).build());
+  }
+
+  /**
+   * Checks an address that becomes part of connection strings, on standbys and in applications.
+   *
+   * @throws IllegalArgumentException if it is none
+   */
+  private static void requireAddress(String text) {
+    if (!text.isEmpty() && Address.parse(text).isEmpty()) {
+      throw new IllegalArgumentException("not an address");
+    }
+  }
+
+  private static dev.primacy.api.v1.LocalFacts facts(LocalFacts facts) {
+    var builder =
+        dev.primacy.api.v1.LocalFacts.newBuilder()
+            .setIncarnation(facts.incarnation())
+            .setFsync(facts.fsync())
+            .setServer(server(facts.server()));
+    facts.systemId().ifPresent(builder::setSystemId);
+    facts.token().ifPresent(builder::setToken);
+    facts.trouble().ifPresent(builder::setTrouble);
+    facts.exemptions().ifPresent(builder::setExemptions);
+    facts
+        .shutdown()
+        .ifPresent(s ->
+            builder
+                .getShutdownBuilder()
+                .setUnderWay(s.underWay())
+                .setSeconds(s.seconds())
+                .setHeldUpBy(s.heldUpBy()));
+    builder.setSettings(ServerSettingsMapper.write(facts.settings()));
+    facts
+        .copying()
+        .ifPresent(c ->
+            builder.setCopying(
+                Copying.newBuilder()
+                    .setDoneKilobytes(c.doneKilobytes())
+                    .setTotalKilobytes(c.totalKilobytes())));
+    return builder.build();
+  }
+
+  private static Optional<LocalFacts> facts(dev.primacy.api.v1.LocalFacts facts) {
+    return server(facts.getServer())
+        .map(server ->
+            new LocalFacts(
+                facts.hasSystemId() ? OptionalLong.of(facts.getSystemId()) : OptionalLong.empty(),
+                facts.hasToken() ? OptionalLong.of(facts.getToken()) : OptionalLong.empty(),
+                facts.getIncarnation(),
+                facts.getFsync(),
+                server,
+                facts.hasCopying()
+                    ? Optional.of(
+                        new LocalFacts.Copying(
+                            facts.getCopying().getDoneKilobytes(),
+                            facts.getCopying().getTotalKilobytes()))
+                    : Optional.empty(),
+                facts.hasTrouble() ? Optional.of(facts.getTrouble()) : Optional.empty(),
+                facts.hasExemptions() ? Optional.of(facts.getExemptions()) : Optional.empty(),
+                ServerSettingsMapper.read(facts.getSettings()),
+                false,
+                facts.hasShutdown()
+                    ? Optional.of(shutdown(facts.getShutdown()))
+                    : Optional.empty()));
+  }
+
+  private static LocalFacts.Shutdown shutdown(Shutdown shutdown) {
+    return new LocalFacts.Shutdown(
+        shutdown.getUnderWay(), shutdown.getSeconds(), shutdown.getHeldUpBy());
+  }
+
+  private static Server server(ObservedServer server) {
+    var builder = Server.newBuilder();
+    switch (server) {
+      case ObservedServer.Absent _ -> builder.setAbsent(Server.Absent.newBuilder());
+      case ObservedServer.Unusable(String reason) ->
+          builder.setUnusable(Server.Unusable.newBuilder().setReason(reason));
+      case ObservedServer.Down(boolean attached, var end) -> {
+        var down = Server.Down.newBuilder().setAttached(attached);
+        end.map(ValueMapper::write).ifPresent(down::setEnd);
+        builder.setDown(down);
+      }
+      case ObservedServer.Unresponsive(String reason, var following) -> {
+        var unresponsive = Server.Unresponsive.newBuilder().setReason(reason);
+        following.map(ReportMapper::upstream).ifPresent(unresponsive::setFollowing);
+        builder.setUnresponsive(unresponsive);
+      }
+      case ObservedServer.Standby standby -> builder.setStandby(standby(standby));
+      case ObservedServer.Primary primary -> builder.setPrimary(primary(primary));
+    }
+    return builder.build();
+  }
+
+  private static Optional<ObservedServer> server(Server server) {
+    return switch (server.getKindCase()) {
+      case ABSENT -> Optional.of(new ObservedServer.Absent());
+      case UNUSABLE -> Optional.of(new ObservedServer.Unusable(server.getUnusable().getReason()));
+      case DOWN ->
+          Optional.of(
+              new ObservedServer.Down(
+                  server.getDown().getAttached(),
+                  server.getDown().hasEnd()
+                      ? Optional.of(ValueMapper.read(server.getDown().getEnd()))
+                      : Optional.empty()));
+      case UNRESPONSIVE ->
+          Optional.of(
+              new ObservedServer.Unresponsive(
+                  server.getUnresponsive().getReason(),
+                  server.getUnresponsive().hasFollowing()
+                      ? Optional.of(upstream(server.getUnresponsive().getFollowing()))
+                      : Optional.empty()));
+      case STANDBY -> Optional.of(standby(server.getStandby()));
+      case PRIMARY -> Optional.of(primary(server.getPrimary()));
+      case KIND_NOT_SET -> Optional.empty();
+    };
+  }
+
+  private static Upstream upstream(ObservedServer.Upstream upstream) {
+    return Upstream.newBuilder()
+        .setAddress(upstream.address())
+        .setApplicationName(upstream.applicationName())
+        .build();
+  }
+
+  private static ObservedServer.Upstream upstream(Upstream upstream) {
+    return new ObservedServer.Upstream(upstream.getAddress(), upstream.getApplicationName());
+  }
+
+  private static Server.Standby standby(ObservedServer.Standby standby) {
+    var builder =
+        Server.Standby.newBuilder()
+            .setEnd(ValueMapper.write(standby.end()))
+            .setLineage(ValueMapper.write(standby.lineage()))
+            .setSettled(standby.settled())
+            .setReceiving(standby.receiving())
+            .setReplayed(standby.replayed().value())
+            .setMarker(standby.marker().number())
+            .setLacksWal(standby.lacksWal())
+            .setPace(ReplayMapper.write(standby.pace()));
+    standby.upstream().map(ReportMapper::upstream).ifPresent(builder::setUpstream);
+    standby.heardMillisAgo().ifPresent(builder::setHeardMillisAgo);
+    return builder.build();
+  }
+
+  private static ObservedServer standby(Server.Standby standby) {
+    return new ObservedServer.Standby(
+        ValueMapper.read(standby.getEnd()),
+        ValueMapper.read(standby.getLineage()),
+        standby.getSettled(),
+        standby.hasUpstream() ? Optional.of(upstream(standby.getUpstream())) : Optional.empty(),
+        standby.getReceiving(),
+        standby.hasHeardMillisAgo() ? Optional.of(standby.getHeardMillisAgo()) : Optional.empty(),
+        new Lsn(standby.getReplayed()),
+        new Epoch(standby.getMarker()),
+        standby.getLacksWal(),
+        ReplayMapper.read(standby.getPace()));
+  }
+
+  private static Server.Primary primary(ObservedServer.Primary primary) {
+    var builder =
+        Server.Primary.newBuilder()
+            .setLineage(ValueMapper.write(primary.lineage()))
+            .setFlushed(primary.flushed().value())
+            .setStandbyNames(primary.standbyNames())
+            .setMarker(primary.marker().number());
+    primary
+        .loaded()
+        .ifPresent(l ->
+            builder.setLoaded(
+                Loaded.newBuilder().setRule(l.rule()).setBarrier(l.barrier().value())));
+    primary.walsenders().forEach(w -> builder.addWalsenders(walsender(w)));
+    builder.setCommitWaitMillis(primary.commitWaitMillis());
+    builder.setCheckpointed(primary.checkpointed());
+    builder.setOldestWal(primary.oldestWal().value());
+    return builder.build();
+  }
+
+  private static ObservedServer primary(Server.Primary primary) {
+    return new ObservedServer.Primary(
+        ValueMapper.read(primary.getLineage()),
+        new Lsn(primary.getFlushed()),
+        primary.getStandbyNames(),
+        primary.hasLoaded()
+            ? Optional.of(
+                new ObservedServer.Loaded(
+                    primary.getLoaded().getRule(), new Lsn(primary.getLoaded().getBarrier())))
+            : Optional.empty(),
+        new Epoch(primary.getMarker()),
+        primary.getWalsendersList().stream().map(ReportMapper::walsender).toList(),
+        primary.getCommitWaitMillis(),
+        primary.getCheckpointed(),
+        new Lsn(primary.getOldestWal()));
+  }
+
+  private static Walsender walsender(ObservedServer.Walsender walsender) {
+    var builder =
+        Walsender.newBuilder()
+            .setApplicationName(walsender.applicationName())
+            .setStreaming(walsender.streaming())
+            .setWritten(walsender.written().value())
+            .setFlushed(walsender.flushed().value())
+            .setReplayed(walsender.replayed().value());
+    walsender.lag().write().ifPresent(builder::setWriteLagMillis);
+    walsender.lag().flush().ifPresent(builder::setFlushLagMillis);
+    walsender.lag().replay().ifPresent(builder::setLagMillis);
+    return builder.build();
+  }
+
+  private static ObservedServer.Walsender walsender(Walsender walsender) {
+    return new ObservedServer.Walsender(
+        walsender.getApplicationName(),
+        walsender.getStreaming(),
+        new Lsn(walsender.getWritten()),
+        new Lsn(walsender.getFlushed()),
+        new Lsn(walsender.getReplayed()),
+        new ObservedServer.Lag(
+            present(walsender.hasWriteLagMillis(), walsender.getWriteLagMillis()),
+            present(walsender.hasFlushLagMillis(), walsender.getFlushLagMillis()),
+            present(walsender.hasLagMillis(), walsender.getLagMillis())));
+  }
+
+  private static Optional<Long> present(boolean has, long value) {
+    return has ? Optional.of(value) : Optional.empty();
+  }
+
+  public static HighWaterMark write(ClusterId cluster, NodeId node, NodeHighWaterMark mark) {
+    var message =
+        HighWaterMark.newBuilder()
+            .setCluster(cluster.name())
+            .setNode(node.name())
+            .setAccepted(OrderMapper.write(mark.accepted()))
+            .setEnrolmentIndex(mark.birth())
+            .setHighestVoidGrant(mark.forgotten())
+            .setRebuilt(mark.rebuilt());
+    mark.end().map(ValueMapper::write).ifPresent(message::setEnd);
+    return message.build();
+  }
+
+  /**
+   * Returns everything but the names of the cluster and the node.
+   *
+   * @throws IllegalArgumentException if a value is out of range
+   */
+  public static NodeHighWaterMark read(HighWaterMark message) {
+    Optional<Position> end =
+        message.hasEnd() ? Optional.of(ValueMapper.read(message.getEnd())) : Optional.empty();
+    return new NodeHighWaterMark(
+        OrderMapper.read(message.getAccepted()),
+        message.getEnrolmentIndex(),
+        message.getHighestVoidGrant(),
+        message.getRebuilt(),
+        end);
+  }
+}

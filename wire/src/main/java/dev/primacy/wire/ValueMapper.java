@@ -1,0 +1,233 @@
+package dev.primacy.wire;
+
+import com.google.protobuf.Message;
+import dev.primacy.api.v1.AsyncFallbackMode;
+import dev.primacy.api.v1.Generation;
+import dev.primacy.core.cluster.AsyncFallbackPolicy;
+import dev.primacy.core.cluster.DurabilityRule;
+import dev.primacy.core.cluster.Lineage;
+import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.Position;
+import dev.primacy.core.cluster.RecoveryGeneration;
+import dev.primacy.core.cluster.SyncStandbyGrant;
+import dev.primacy.core.cluster.Timeline;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Converts WAL positions, durability rules, settings and policies to protobuf and back, for the API
+ * and for the Raft log. Reading a value that this build does not know throws {@link
+ * IllegalArgumentException}.
+ */
+public final class ValueMapper {
+  private ValueMapper() {}
+
+  public static dev.primacy.api.v1.Timeline write(Timeline timeline) {
+    return dev.primacy.api.v1.Timeline.newBuilder()
+        .setNumber(timeline.number())
+        .setId(timeline.id())
+        .build();
+  }
+
+  public static Timeline read(dev.primacy.api.v1.Timeline timeline) {
+    return new Timeline(timeline.getNumber(), timeline.getId());
+  }
+
+  public static dev.primacy.api.v1.Position write(Position position) {
+    return dev.primacy.api.v1.Position.newBuilder()
+        .setTimeline(write(position.timeline()))
+        .setLsn(position.lsn().toString())
+        .build();
+  }
+
+  public static Position read(dev.primacy.api.v1.Position position) {
+    return new Position(read(position.getTimeline()), Lsn.parse(position.getLsn()));
+  }
+
+  public static dev.primacy.api.v1.Lineage write(Lineage lineage) {
+    var builder = dev.primacy.api.v1.Lineage.newBuilder().setCurrent(write(lineage.current()));
+    lineage.branches().forEach(branch -> builder.addBranches(write(branch)));
+    return builder.build();
+  }
+
+  public static Lineage read(dev.primacy.api.v1.Lineage lineage) {
+    return new Lineage(
+        lineage.getBranchesList().stream().map(ValueMapper::read).toList(),
+        read(lineage.getCurrent()));
+  }
+
+  public static dev.primacy.api.v1.SyncStandbyGrant write(SyncStandbyGrant grant) {
+    return dev.primacy.api.v1.SyncStandbyGrant.newBuilder()
+        .setNode(grant.node().name())
+        .setNumber(grant.number())
+        .build();
+  }
+
+  public static SyncStandbyGrant read(dev.primacy.api.v1.SyncStandbyGrant grant) {
+    return new SyncStandbyGrant(new NodeId(grant.getNode()), grant.getNumber());
+  }
+
+  public static dev.primacy.api.v1.DurabilityRule write(DurabilityRule rule) {
+    var builder = dev.primacy.api.v1.DurabilityRule.newBuilder().setRequired(rule.required());
+    rule.syncStandbys().forEach(grant -> builder.addSyncStandbys(write(grant)));
+    return builder.build();
+  }
+
+  public static DurabilityRule read(dev.primacy.api.v1.DurabilityRule rule) {
+    return new DurabilityRule(
+        rule.getSyncStandbysList().stream().map(ValueMapper::read).toList(), rule.getRequired());
+  }
+
+  public static Generation write(RecoveryGeneration generation) {
+    return Generation.newBuilder()
+        .setNumber(generation.number())
+        .setNonce(generation.draw())
+        .build();
+  }
+
+  public static RecoveryGeneration read(Generation generation) {
+    return new RecoveryGeneration(generation.getNumber(), generation.getNonce());
+  }
+
+  public static dev.primacy.api.v1.NodeSettings write(NodeSettings settings) {
+    var builder =
+        dev.primacy.api.v1.NodeSettings.newBuilder()
+            .setAddress(settings.address())
+            .setReplicationAddress(settings.replicationAddress())
+            .setAcknowledge(settings.acknowledge())
+            .setReads(settings.reads())
+            .setCloneSource(settings.cloneSource())
+            .setPromotion(ApiEnums.PROMOTION_PRIORITY.write(settings.promotion()))
+            .setZone(settings.zone());
+    settings.upstream().ifPresent(node -> builder.setUpstream(node.name()));
+    return builder.build();
+  }
+
+  public static NodeSettings read(dev.primacy.api.v1.NodeSettings settings) {
+    return new NodeSettings(
+        settings.getAddress(),
+        settings.getReplicationAddress(),
+        settings.getAcknowledge(),
+        settings.getReads(),
+        settings.hasUpstream() ? Optional.of(new NodeId(settings.getUpstream())) : Optional.empty(),
+        settings.getCloneSource(),
+        ApiEnums.PROMOTION_PRIORITY.read(settings.getPromotion()),
+        settings.getZone());
+  }
+
+  public static dev.primacy.api.v1.Policy write(Policy policy) {
+    var builder =
+        dev.primacy.api.v1.Policy.newBuilder()
+            .setRequired(policy.required())
+            .setAsyncFallback(write(policy.asyncFallback()))
+            .setLossBoundBytes(policy.lossBoundBytes())
+            .setAutomation(ApiEnums.AUTOMATION.write(policy.automation()))
+            .setTimes(write(policy.times()));
+    builder
+        .getBudgetBuilder()
+        .setFailovers(policy.budget().failovers())
+        .setCalm(write(policy.budget().calm()));
+    policy
+        .lease()
+        .ifPresent(lease ->
+            builder
+                .getLeaseBuilder()
+                .setLength(write(lease.length()))
+                .setMargin(write(lease.margin())));
+    policy.isolationLimit().map(ValueMapper::write).ifPresent(builder::setIsolationLimit);
+    return builder.build();
+  }
+
+  public static Policy read(dev.primacy.api.v1.Policy policy) {
+    var lease = policy.getLease();
+    return new Policy(
+        policy.getRequired(),
+        read(policy.getAsyncFallback()),
+        policy.getLossBoundBytes(),
+        ApiEnums.AUTOMATION.read(policy.getAutomation()),
+        read(policy.getTimes()),
+        policy.hasLease()
+            ? Optional.of(new Policy.Lease(read(lease.getLength()), read(lease.getMargin())))
+            : Optional.empty(),
+        new Policy.Budget(policy.getBudget().getFailovers(), read(policy.getBudget().getCalm())),
+        policy.hasIsolationLimit()
+            ? Optional.of(read(policy.getIsolationLimit()))
+            : Optional.empty());
+  }
+
+  private static dev.primacy.api.v1.AsyncFallbackPolicy.Builder write(
+      AsyncFallbackPolicy fallback) {
+    var builder = dev.primacy.api.v1.AsyncFallbackPolicy.newBuilder();
+    return switch (fallback) {
+      case AsyncFallbackPolicy.Never _ ->
+          builder.setMode(AsyncFallbackMode.ASYNC_FALLBACK_MODE_NEVER);
+      case AsyncFallbackPolicy.After(Duration limit) ->
+          builder.setMode(AsyncFallbackMode.ASYNC_FALLBACK_MODE_AFTER).setAfter(write(limit));
+      case AsyncFallbackPolicy.BySize _ ->
+          builder.setMode(AsyncFallbackMode.ASYNC_FALLBACK_MODE_BY_SIZE);
+    };
+  }
+
+  private static AsyncFallbackPolicy read(dev.primacy.api.v1.AsyncFallbackPolicy message) {
+    AsyncFallbackPolicy fallback =
+        switch (message.getMode()) {
+          case ASYNC_FALLBACK_MODE_NEVER -> new AsyncFallbackPolicy.Never();
+          case ASYNC_FALLBACK_MODE_AFTER -> new AsyncFallbackPolicy.After(read(message.getAfter()));
+          case ASYNC_FALLBACK_MODE_BY_SIZE -> new AsyncFallbackPolicy.BySize();
+          case ASYNC_FALLBACK_MODE_UNSPECIFIED, UNRECOGNIZED ->
+              throw new IllegalArgumentException("unknown kind of fallback");
+        };
+    requireFullyRead(message, write(fallback).build());
+    return fallback;
+  }
+
+  private static dev.primacy.api.v1.Policy.Times write(Policy.Times times) {
+    return dev.primacy.api.v1.Policy.Times.newBuilder()
+        .setSilent(write(times.silent()))
+        .setGrace(write(times.grace()))
+        .setDrop(write(times.drop()))
+        .setStuck(write(times.stuck()))
+        .setCaughtUpBytes(times.caughtUpBytes())
+        .build();
+  }
+
+  private static Policy.Times read(dev.primacy.api.v1.Policy.Times times) {
+    return new Policy.Times(
+        read(times.getSilent()),
+        read(times.getGrace()),
+        read(times.getDrop()),
+        read(times.getStuck()),
+        times.getCaughtUpBytes());
+  }
+
+  private static com.google.protobuf.Duration write(Duration duration) {
+    return com.google.protobuf.Duration.newBuilder()
+        .setSeconds(duration.getSeconds())
+        .setNanos(duration.getNano())
+        .build();
+  }
+
+  private static Duration read(com.google.protobuf.Duration duration) {
+    try {
+      // Deadlines are counted in nanoseconds, so the duration must fit into them.
+      return Duration.ofNanos(
+          Duration.ofSeconds(duration.getSeconds(), duration.getNanos()).toNanos());
+    } catch (ArithmeticException e) {
+      throw new IllegalArgumentException("a duration is too long", e);
+    }
+  }
+
+  /**
+   * Refuses a message with a field that its kind does not have in this build. If one manager
+   * dropped the field and another kept it, their states would diverge.
+   */
+  static void requireFullyRead(Message message, Message writtenAgain) {
+    if (!message.equals(writtenAgain)) {
+      throw new IllegalArgumentException(
+          message.getDescriptorForType().getName() + " has fields that do not fit its kind");
+    }
+  }
+}
