@@ -51,6 +51,7 @@
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.6</logback.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <picocli.version>4.7.7</picocli.version>
     <hikaricp.version>7.1.0</hikaricp.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -186,6 +187,11 @@
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>

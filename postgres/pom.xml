@@ -26,5 +26,11 @@
       <artifactId>checker-qual</artifactId>
       <scope>provided</scope>
     </dependency>
+    <dependency>
+      <!-- Only for files and child processes, in dev.primacy.os. -->
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-api</artifactId>
+      <version>${project.version}</version>
+    </dependency>
   </dependencies>
 </project>

@@ -5,14 +5,11 @@ import dev.primacy.core.node.Goal;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.postgres.Deadline;
-import dev.primacy.postgres.Program;
-import java.io.IOException;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,20 +36,12 @@ public final class HostShutdown {
 
   /** Returns whether systemd shuts this host down. Without systemd, nobody knows. */
   public static boolean isUnderWay() {
-    AtomicBoolean stopping = new AtomicBoolean();
     List<String> question = List.of("systemctl", "is-system-running");
-    try {
-      // Its exit code says only whether all units work.
-      var _ =
-          Program.inEnglish(
-                  question,
-                  Map.of(),
-                  line -> stopping.compareAndSet(false, line.equals("stopping")))
-              .run(Deadline.in(FOR_ANSWER));
-    } catch (IOException e) {
-      LOG.debug("no systemd", e);
-    }
-    return stopping.get();
+    // Its exit code says only whether all units work.
+    return ProgramRunner.run(question, "", FOR_ANSWER)
+        .output()
+        .lines()
+        .anyMatch("stopping"::equals);
   }
 
   /**

@@ -2,7 +2,7 @@ package dev.primacy.agent;
 
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.RecoveryGeneration;
-import dev.primacy.postgres.DurableFiles;
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -5,7 +5,7 @@ import dev.primacy.client.Topology;
 import dev.primacy.client.TopologyClient;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.monitor.AcknowledgedCommitProbe;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.time.Duration;

@@ -1,8 +1,6 @@
 package dev.primacy.agent;
 
-import dev.primacy.postgres.Deadline;
-import dev.primacy.postgres.EffectOutcome;
-import dev.primacy.postgres.Program;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -87,9 +85,9 @@ record VirtualIpAddress(String address, String device) {
   }
 
   private static void run(String... command) throws IOException {
-    if (Program.run(List.of(command), Deadline.in(FOR_COMMAND))
-        instanceof EffectOutcome.Failed(String why)) {
-      throw new IOException(why);
+    Optional<String> failure = ProgramRunner.run(List.of(command), "", FOR_COMMAND).failure();
+    if (failure.isPresent()) {
+      throw new IOException(failure.get());
     }
   }
 }

@@ -1,7 +1,7 @@
 package dev.primacy.replication;
 
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.ReplayBlockReason;
 import dev.primacy.postgres.SuperuserSession;

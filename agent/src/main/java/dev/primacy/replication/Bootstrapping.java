@@ -1,9 +1,10 @@
 package dev.primacy.replication;
 
 import dev.primacy.monitor.IncarnationObservations;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.DataDirectory;
-import dev.primacy.postgres.Deadline;
-import dev.primacy.postgres.DurableFiles;
 import dev.primacy.postgres.EditedFiles;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.EpochMarkerTable;
@@ -11,7 +12,6 @@ import dev.primacy.postgres.HostOwnedFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.OwnedSettings;
-import dev.primacy.postgres.Program;
 import dev.primacy.postgres.SeparateWalDisk;
 import dev.primacy.postgres.SuperuserSession;
 import java.io.IOException;
@@ -78,7 +78,9 @@ final class Bootstrapping {
     new DataDirectory(draft).delete();
     Files.createDirectories(DurableFiles.parentOf(draft));
     EffectOutcome initialized =
-        instance.turn().aside(() -> Program.run(initdb(config, draft), deadline));
+        instance
+            .turn()
+            .aside(() -> EffectOutcome.of(new ProgramRunner(initdb(config, draft)).run(deadline)));
     if (initialized instanceof EffectOutcome.Failed) {
       return initialized;
     }

@@ -2,7 +2,7 @@ package dev.primacy.replication;
 
 import dev.primacy.core.node.ServerFinding;
 import dev.primacy.core.node.ServerFinding.Kind;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
 import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;

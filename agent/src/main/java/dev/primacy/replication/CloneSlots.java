@@ -2,8 +2,8 @@ package dev.primacy.replication;
 
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.Lsn;
+import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.BackgroundTask;
-import dev.primacy.postgres.DurableFiles;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.SqlText;
 import dev.primacy.postgres.SuperuserSession;

@@ -3,16 +3,16 @@ package dev.primacy.replication;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.node.LocalFacts.Copying;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.DataDirectory;
-import dev.primacy.postgres.Deadline;
-import dev.primacy.postgres.DurableFiles;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.HistoryFiles.Fork;
 import dev.primacy.postgres.HostFileBackup;
 import dev.primacy.postgres.HostOwnedFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.LocalServerSettings;
-import dev.primacy.postgres.Program;
 import dev.primacy.postgres.ReplacementPaths;
 import dev.primacy.postgres.SeparateWalDisk;
 import dev.primacy.postgres.SessionOptions;
@@ -108,22 +108,24 @@ final class Cloning {
     HostOwnedFiles files = new HostOwnedFiles(config);
     files.refresh();
     files.refreshPassFile();
-    Program backup =
-        Program.inEnglish(
-            baseBackup(draft, tablespaces),
-            SessionOptions.environment(config),
-            line -> CopyProgress.parse(line).ifPresent(progress));
+    ProgramRunner backup =
+        new ProgramRunner(baseBackup(draft, tablespaces))
+            .with(SessionOptions.environment(config))
+            .inEnglish()
+            .onLine(line -> CopyProgress.parse(line).ifPresent(progress));
     CopySpace space =
         new CopySpace(List.copyOf(disks), SeparateWalDisk.place(config), config.dataDir());
-    EffectOutcome copied = backup.runUntil(space::isTooSmall, deadline);
+    EffectOutcome copied = EffectOutcome.of(backup.runUntil(space::isTooSmall, deadline));
     if (copied instanceof EffectOutcome.Failed failed && failed.reason().contains(NO_SPACE)) {
       return EffectOutcome.failed(space.words(failed.reason()));
     }
     return copied
         .then(space::verdict)
         .then(() ->
-            Program.run(
-                List.of(config.program("pg_verifybackup").toString(), draft.toString()), deadline))
+            EffectOutcome.of(
+                new ProgramRunner(
+                        List.of(config.program("pg_verifybackup").toString(), draft.toString()))
+                    .run(deadline)))
         .then(() -> {
           new HostFileBackup(config).save();
           settle(new DataDirectory(draft), deadline);

@@ -3,19 +3,18 @@ package dev.primacy.replication;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.fencing.Stopping;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.Libc;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.Postmaster;
-import dev.primacy.postgres.Program;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -55,7 +54,7 @@ final class ClosedStandbyPromotion {
       command.addAll(List.of("-c", "config_file=" + config.configFile()));
     }
     List<String> said = new ArrayList<>();
-    EffectOutcome _ = Program.inEnglish(command, Map.of(), said::add).run(deadline);
+    var _ = new ProgramRunner(command).inEnglish().onLine(said::add).run(deadline);
     return !said.equals(List.of("off"));
   }
 

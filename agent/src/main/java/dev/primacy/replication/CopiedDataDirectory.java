@@ -1,8 +1,8 @@
 package dev.primacy.replication;
 
 import dev.primacy.core.cluster.Address;
+import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.DataDirectory;
-import dev.primacy.postgres.DurableFiles;
 import dev.primacy.postgres.EditedFiles;
 import dev.primacy.postgres.HostFileBackup;
 import dev.primacy.postgres.HostOwnedFiles;

@@ -2,8 +2,8 @@ package dev.primacy.replication;
 
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.Lsn;
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.ConnInfo;
-import dev.primacy.postgres.Deadline;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.HostOwnedFiles;

@@ -2,7 +2,7 @@ package dev.primacy.replication;
 
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.fencing.Stopping;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.Libc;
 import dev.primacy.postgres.LocalInstance;

@@ -1,12 +1,12 @@
 package dev.primacy.replication;
 
 import dev.primacy.core.cluster.Address;
-import dev.primacy.postgres.DurableFiles;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.TextWithAnyBytes;
 import dev.primacy.postgres.HistoryFiles;
 import dev.primacy.postgres.HostOwnedFiles;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.SessionOptions;
-import dev.primacy.postgres.TextWithAnyBytes;
 import dev.primacy.postgres.TwinTimelines;
 import java.io.IOException;
 import java.sql.Connection;

@@ -1,6 +1,6 @@
 package dev.primacy.replication;
 
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;

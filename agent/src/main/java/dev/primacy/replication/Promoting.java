@@ -6,7 +6,7 @@ import dev.primacy.core.cluster.Timeline;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.fencing.Stopping;
 import dev.primacy.monitor.WalEnd;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.HistoryFiles;
 import dev.primacy.postgres.Libc;

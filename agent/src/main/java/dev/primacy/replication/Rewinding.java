@@ -3,10 +3,11 @@ package dev.primacy.replication;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.node.LocalFacts.Copying;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.ControlData;
 import dev.primacy.postgres.DataDirectory;
-import dev.primacy.postgres.Deadline;
-import dev.primacy.postgres.DurableFiles;
 import dev.primacy.postgres.EditedFiles;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.HistoryFiles.Fork;
@@ -14,7 +15,6 @@ import dev.primacy.postgres.HostFileBackup;
 import dev.primacy.postgres.HostOwnedFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.LocalServerSettings;
-import dev.primacy.postgres.Program;
 import dev.primacy.postgres.SessionOptions;
 import dev.primacy.postgres.Tablespaces;
 import dev.primacy.postgres.WholeRecords;
@@ -189,8 +189,9 @@ final class Rewinding {
       Files.copy(target().path().resolve("PG_VERSION"), trial.path().resolve("PG_VERSION"));
       Files.createSymbolicLink(trial.wal(), target().wal().toAbsolutePath());
       nameTimeline(trial, deadline);
-      return program(trial, List.of("--dry-run", "--progress"), onLine)
-          .runUntil(line -> line.startsWith(NEED), deadline);
+      return EffectOutcome.of(
+          program(trial, List.of("--dry-run", "--progress"), onLine)
+              .runUntil(line -> line.startsWith(NEED), deadline));
     } finally {
       DurableFiles.deleteTree(trial.path());
     }
@@ -294,7 +295,8 @@ final class Rewinding {
     int timeline = draft().checkpointTimeline();
     nameTimeline(draft(), deadline);
     EffectOutcome rewound =
-        program(draft(), List.of("--progress", "--no-sync"), this::hear).run(deadline);
+        EffectOutcome.of(
+            program(draft(), List.of("--progress", "--no-sync"), this::hear).run(deadline));
     if (rewound instanceof EffectOutcome.Failed && ended && !changing && !isRepeated()) {
       draft().setCheckpointTimeline(timeline);
       EditedFiles _ = new HostFileBackup(config).restoreInto(draft().path());
@@ -340,7 +342,7 @@ final class Rewinding {
     return EffectOutcome.DONE;
   }
 
-  private Program program(DataDirectory target, List<String> options, Consumer<String> onLine)
+  private ProgramRunner program(DataDirectory target, List<String> options, Consumer<String> onLine)
       throws IOException {
     List<String> command = new ArrayList<>();
     command.add(config.program("pg_rewind").toString());
@@ -349,6 +351,9 @@ final class Rewinding {
     // Otherwise pg_rewind would start a server itself, perhaps with the wrong configuration file.
     command.add("--no-ensure-shutdown");
     command.addAll(options);
-    return Program.inEnglish(command, SessionOptions.environment(config), onLine);
+    return new ProgramRunner(command)
+        .with(SessionOptions.environment(config))
+        .inEnglish()
+        .onLine(onLine);
   }
 }

@@ -2,7 +2,7 @@ package dev.primacy.replication;
 
 import static java.util.stream.Collectors.joining;
 
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalServerSettings;
 import java.io.IOException;
 import java.io.RandomAccessFile;

@@ -3,8 +3,8 @@ package dev.primacy.replication;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.BackgroundTask;
-import dev.primacy.postgres.DurableFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;

@@ -6,7 +6,7 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.fencing.Stopping;
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.monitor.WalEnd;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.ServerState;

@@ -3,20 +3,19 @@ package dev.primacy.replication;
 import dev.primacy.core.node.ServerFinding;
 import dev.primacy.fencing.Detaching;
 import dev.primacy.monitor.IncarnationObservations;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.ConfigurationFiles;
 import dev.primacy.postgres.DataDirectory;
-import dev.primacy.postgres.Deadline;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.HostOwnedFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.Postmaster;
-import dev.primacy.postgres.Program;
 import dev.primacy.postgres.StaleLockFiles;
 import dev.primacy.postgres.StandbyLimits;
 import dev.primacy.postgres.WalEndAtFollow;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
@@ -121,12 +120,7 @@ final class Starting {
     ServerLogRotation.create(config.serverLog());
     ServerLogExcerpt log = ServerLogExcerpt.begin(config);
     new StaleLockFiles(config).remove();
-    Process process =
-        Program.builder(command(config, raised))
-            .redirectErrorStream(true)
-            .redirectInput(new File("/dev/null"))
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(config.serverLog().toFile()))
-            .start();
+    Process process = new ProgramRunner(command(config, raised)).start(config.serverLog());
     // Until its postmaster is there, a look would take the server for one that has failed.
     deadline
         .orIn(APPEARANCE)

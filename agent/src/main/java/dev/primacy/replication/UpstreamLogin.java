@@ -2,8 +2,8 @@ package dev.primacy.replication;
 
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.BackgroundTask;
-import dev.primacy.postgres.Deadline;
 import dev.primacy.postgres.HostOwnedFiles;
 import dev.primacy.postgres.LocalServerSettings;
 import java.io.IOException;

@@ -2,12 +2,12 @@ package dev.primacy.replication;
 
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.Lsn;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.DataDirectory;
-import dev.primacy.postgres.Deadline;
-import dev.primacy.postgres.DurableFiles;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.LocalServerSettings;
-import dev.primacy.postgres.Program;
 import dev.primacy.postgres.SessionOptions;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -46,8 +46,11 @@ final class WalFetch {
     // pg_receivewal has no option for the start. It continues with the newest file that it finds.
     Files.createFile(draft.resolve(first + PARTIAL));
     EffectOutcome received =
-        Program.inEnglish(command(draft, until), SessionOptions.environment(config), line -> {})
-            .run(deadline);
+        EffectOutcome.of(
+            new ProgramRunner(command(draft, until))
+                .with(SessionOptions.environment(config))
+                .inEnglish()
+                .run(deadline));
     if (received instanceof EffectOutcome.Done) {
       try (DirectoryStream<Path> files = Files.newDirectoryStream(draft)) {
         for (Path file : files) {

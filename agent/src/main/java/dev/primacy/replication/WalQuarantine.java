@@ -4,10 +4,10 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.ControlData;
 import dev.primacy.postgres.DataDirectory;
-import dev.primacy.postgres.Deadline;
-import dev.primacy.postgres.DurableFiles;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.HistoryFiles.Fork;
 import dev.primacy.postgres.LocalServerSettings;

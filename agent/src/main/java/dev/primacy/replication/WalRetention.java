@@ -2,7 +2,7 @@ package dev.primacy.replication;
 
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import java.io.IOException;
 import java.time.Duration;

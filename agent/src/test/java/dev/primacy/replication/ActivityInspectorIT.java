@@ -6,15 +6,16 @@ import dev.primacy.core.node.ServerActivity;
 import dev.primacy.core.node.ServerInventory;
 import dev.primacy.monitor.ActivityInspector;
 import dev.primacy.monitor.InventoryScan;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.Libc;
-import dev.primacy.postgres.Program;
 import dev.primacy.postgres.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -108,15 +109,15 @@ class ActivityInspectorIT {
             a.config.dataDir().toString(),
             "-l",
             a.config.serverLog().toString());
-    assertThat(Program.run(command, Deadline.in(TestServer.PATIENCE)))
+    assertThat(EffectOutcome.of(new ProgramRunner(command).run(Deadline.in(TestServer.PATIENCE))))
         .isEqualTo(EffectOutcome.DONE);
   }
 
   @Test
   void aBackupIsSeenWhileItRuns() throws Exception {
     Path copy = cluster.root().resolve("copy");
-    ProcessBuilder command =
-        Program.builder(
+    ProgramRunner command =
+        new ProgramRunner(
             List.of(
                 a.config.program("pg_basebackup").toString(),
                 "--host=127.0.0.1",
@@ -125,12 +126,10 @@ class ActivityInspectorIT {
                 "--pgdata=" + copy,
                 "--max-rate=32k",
                 "--checkpoint=fast"));
-    command.environment().put("PGPASSFILE", a.config.passFile().toString());
     Process backup =
         command
-            .redirectErrorStream(true)
-            .redirectOutput(cluster.root().resolve("backup.log").toFile())
-            .start();
+            .with(Map.of("PGPASSFILE", a.config.passFile().toString()))
+            .start(cluster.root().resolve("log"));
     try {
       TestCluster.await().until(() -> inspect(a).backups() == 1);
     } finally {

@@ -7,7 +7,7 @@ import dev.primacy.core.cluster.Timeline;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.StartDetached;
-import dev.primacy.postgres.DurableFiles;
+import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.ReplacementPaths;
 import dev.primacy.postgres.SuperuserSession;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.Libc;
-import dev.primacy.postgres.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -150,7 +150,7 @@ class HangingShutdownIT {
                 "-p" + a.config.listen().port(),
                 "-U" + System.getProperty("user.name")));
     command.addAll(List.of(arguments));
-    clients.add(Program.builder(command).start());
+    clients.add(new ProgramRunner(command).start());
     return clients.getLast();
   }
 }

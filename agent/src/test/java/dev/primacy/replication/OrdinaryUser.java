@@ -3,7 +3,7 @@ package dev.primacy.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.postgres.DurableFiles;
+import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.Libc;
 import java.io.File;
 import java.io.IOException;

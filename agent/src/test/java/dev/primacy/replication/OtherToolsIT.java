@@ -8,10 +8,10 @@ import dev.primacy.core.node.ContractWorld.Hold;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.ServerFinding;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.Libc;
-import dev.primacy.postgres.Program;
 import dev.primacy.postgres.SuperuserSession;
 import java.io.IOException;
 import java.io.InputStream;
@@ -77,8 +77,8 @@ class OtherToolsIT {
 
   private Process receiveWal() throws IOException {
     Path files = Files.createDirectory(cluster.root().resolve("received"));
-    ProcessBuilder command =
-        Program.builder(
+    ProgramRunner command =
+        new ProgramRunner(
             List.of(
                 a.config.program("pg_receivewal").toString(),
                 "--host=127.0.0.1",
@@ -87,8 +87,9 @@ class OtherToolsIT {
                 "--directory=" + files,
                 "--slot=backup",
                 "--status-interval=1"));
-    command.environment().put("PGPASSFILE", a.config.passFile().toString());
-    return command.redirectOutput(cluster.root().resolve("log").toFile()).start();
+    return command
+        .with(Map.of("PGPASSFILE", a.config.passFile().toString()))
+        .start(cluster.root().resolve("log"));
   }
 
   /** Runs the commands of the document. */
@@ -116,8 +117,9 @@ class OtherToolsIT {
     b.does(new Stop()); // its port is free, and no standby can acknowledge a commit
     try {
       for (String step : List.of(backup, "set -e\n" + commands, start)) {
-        Program shell = new Program(List.of("sh", "-c", step), environment, _ -> {});
-        assertThat(shell.run(Deadline.in(TestServer.PATIENCE))).isEqualTo(EffectOutcome.DONE);
+        ProgramRunner shell = new ProgramRunner(List.of("sh", "-c", step)).with(environment);
+        assertThat(EffectOutcome.of(shell.run(Deadline.in(TestServer.PATIENCE))))
+            .isEqualTo(EffectOutcome.DONE);
       }
       try (SuperuserSession session = b.session()) {
         session.execute("set synchronous_commit = on");
@@ -125,8 +127,9 @@ class OtherToolsIT {
       }
     } finally {
       String stop = "%s -D \"$RESTORED\" -m immediate stop".formatted(a.config.program("pg_ctl"));
-      EffectOutcome _ =
-          new Program(List.of("sh", "-c", stop), environment, _ -> {})
+      var _ =
+          new ProgramRunner(List.of("sh", "-c", stop))
+              .with(environment)
               .run(Deadline.in(TestServer.PATIENCE));
     }
   }

@@ -3,7 +3,7 @@ package dev.primacy.replication;
 import dev.primacy.core.node.ContractWorld;
 import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.Libc;
 import dev.primacy.postgres.SuperuserSession;
 import java.io.IOException;

@@ -14,12 +14,12 @@ import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.Libc;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.LocalServerSettings;
-import dev.primacy.postgres.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,7 +36,7 @@ class RewindFailuresIT extends RejoinFixture {
     a.stopCleanly();
     String program = a.config.program("pg_checksums").toString();
     List<String> disable = List.of(program, "--disable", "-D", a.config.dataDir().toString());
-    assertThat(Program.run(disable, Deadline.in(TestServer.PATIENCE)))
+    assertThat(EffectOutcome.of(new ProgramRunner(disable).run(Deadline.in(TestServer.PATIENCE))))
         .isEqualTo(EffectOutcome.DONE);
     long logged = Files.size(a.config.serverLog());
     a.refuses(new Rewind(b.address(), 41));

@@ -8,10 +8,10 @@ import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.postgres.Deadline;
-import dev.primacy.postgres.DurableFiles;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.EffectOutcome;
-import dev.primacy.postgres.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -111,7 +111,8 @@ final class TestCluster implements AutoCloseable {
     TestServer server = server(name);
     List<String> copy =
         List.of("cp", "-a", Template.DATA.toString(), server.config.dataDir().toString());
-    if (Program.run(copy, Deadline.in(PATIENCE)) instanceof EffectOutcome.Failed failed) {
+    if (EffectOutcome.of(new ProgramRunner(copy).run(Deadline.in(PATIENCE)))
+        instanceof EffectOutcome.Failed failed) {
       throw new IOException(failed.reason());
     }
     return server;

@@ -8,13 +8,13 @@ import dev.primacy.core.cluster.SyncStandbyGrant;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.postgres.Deadline;
-import dev.primacy.postgres.DurableFiles;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.Libc;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.Postmaster;
-import dev.primacy.postgres.Program;
 import dev.primacy.postgres.RunningProcesses;
 import dev.primacy.postgres.SuperuserSession;
 import java.io.IOException;
@@ -194,7 +194,7 @@ final class TestServer implements AutoCloseable {
     String program = config.program("pg_ctl").toString();
     String data = config.dataDir().toString();
     List<String> restart = List.of(program, "restart", "-D", data, "-m", "fast", "-l", "/dev/null");
-    EffectOutcome outcome = Program.run(restart, Deadline.in(PATIENCE));
+    EffectOutcome outcome = EffectOutcome.of(new ProgramRunner(restart).run(Deadline.in(PATIENCE)));
     if (!(outcome instanceof EffectOutcome.Done)) {
       throw new AssertionError(node + " does not restart: " + outcome);
     }

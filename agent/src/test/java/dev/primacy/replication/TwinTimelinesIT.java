@@ -15,7 +15,7 @@ import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.postgres.DurableFiles;
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;

@@ -3,7 +3,7 @@ package dev.primacy.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.postgres.DurableFiles;
+import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalServerSettings;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;

@@ -6,15 +6,14 @@ import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.EffectOutcome;
-import dev.primacy.postgres.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -72,8 +71,7 @@ class WalQuarantineIT extends RejoinFixture {
     command.addAll(List.of("-p", wal.toString(), "-t", "1", "-r", "Transaction"));
     command.addAll(List.of("-s", b.primary().lineage().branches().getFirst().lsn().toString()));
     // pg_waldump fails at the end of the records, as at the end of any WAL.
-    EffectOutcome _ =
-        new Program(command, Map.of(), records::add).run(Deadline.in(TestServer.PATIENCE));
+    var _ = new ProgramRunner(command).onLine(records::add).run(Deadline.in(TestServer.PATIENCE));
     return records;
   }
 }

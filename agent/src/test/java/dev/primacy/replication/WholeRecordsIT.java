@@ -14,10 +14,10 @@ import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.Libc;
-import dev.primacy.postgres.Program;
 import dev.primacy.postgres.SuperuserSession;
 import dev.primacy.postgres.WholeRecords;
 import java.io.IOException;
@@ -27,7 +27,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -133,16 +132,15 @@ class WholeRecordsIT {
             "--start=" + from,
             "--end=" + until);
     EffectOutcome read =
-        new Program(
-                command,
-                Map.of(),
-                line -> {
+        EffectOutcome.of(
+            new ProgramRunner(command)
+                .onLine(line -> {
                   Matcher start = START.matcher(line);
                   if (start.matches()) {
                     starts.add(Lsn.parse(start.group(1)).value());
                   }
                 })
-            .run(Deadline.in(TestServer.PATIENCE));
+                .run(Deadline.in(TestServer.PATIENCE)));
     assertThat(read).isEqualTo(EffectOutcome.DONE);
     return starts;
   }

@@ -32,7 +32,8 @@ public record CertificateHolder(CertificateRole role, String name) {
     }
   }
 
-  String uri(String domain) {
+  /** The URI name of this holder in a certificate. */
+  public String uri(String domain) {
     return "spiffe://" + domain + "/primacy/" + role.word() + "/" + name;
   }
 

@@ -1,5 +1,6 @@
 package dev.primacy.tls;
 
+import dev.primacy.os.WallClock;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;

@@ -22,14 +22,14 @@ import java.util.regex.Pattern;
 /**
  * Reads certificates and private keys from a PEM file. Every problem names the file and the fix.
  */
-record PemFile(Path path, String text) {
+public record PemFile(Path path, String text) {
 
   private static final Pattern BLOCK =
       Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([A-Za-z0-9+/=\\s]+)-----END \\1-----");
   private static final String CERTIFICATE = "CERTIFICATE";
   private static final String KEY = "PRIVATE KEY"; // PKCS#8
 
-  static PemFile read(Path path) throws IOException {
+  public static PemFile read(Path path) throws IOException {
     try {
       return new PemFile(path, Files.readString(path));
     } catch (AccessDeniedException e) {
@@ -40,7 +40,7 @@ record PemFile(Path path, String text) {
   }
 
   /** Returns the certificates in the order of the file; at least one. */
-  List<X509Certificate> certificates() throws IOException {
+  public List<X509Certificate> certificates() throws IOException {
     List<X509Certificate> found = new ArrayList<>();
     try {
       CertificateFactory factory = CertificateFactory.getInstance("X.509");
@@ -61,7 +61,7 @@ record PemFile(Path path, String text) {
    *
    * @param algorithm that of the public key, such as {@code EC}
    */
-  PrivateKey key(String algorithm) throws IOException {
+  public PrivateKey key(String algorithm) throws IOException {
     if (!algorithm.equals("EC") && !algorithm.equals("RSA")) {
       throw new IOException(path + " has a key of type " + algorithm + "; use EC or RSA");
     }
@@ -95,17 +95,17 @@ record PemFile(Path path, String text) {
     return blocks;
   }
 
-  static String write(String kind, byte[] content) {
+  private static String write(String kind, byte[] content) {
     return "-----BEGIN %s-----\n%s\n-----END %s-----\n"
         .formatted(
             kind, Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(content), kind);
   }
 
-  static String write(PrivateKey key) {
+  public static String write(PrivateKey key) {
     return write(KEY, key.getEncoded());
   }
 
-  static String write(X509Certificate certificate) throws CertificateException {
+  public static String write(X509Certificate certificate) throws CertificateException {
     return write(CERTIFICATE, certificate.getEncoded());
   }
 }

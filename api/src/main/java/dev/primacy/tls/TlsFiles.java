@@ -1,5 +1,6 @@
 package dev.primacy.tls;
 
+import dev.primacy.os.WallClock;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

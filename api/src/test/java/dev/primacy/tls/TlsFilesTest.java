@@ -38,16 +38,16 @@ class TlsFilesTest {
   private static final int YEAR = 365;
 
   @TempDir static Path directory;
-  private static PrivateCa ca;
+  private static TestCa ca;
 
   private final List<String> warnings = Collections.synchronizedList(new ArrayList<>());
 
   @BeforeAll
   static void issue() throws IOException {
-    ca = PrivateCa.create(directory);
-    ca.issue(MANAGER, List.of("localhost", "127.0.0.1"), YEAR);
-    ca.issue(AGENT, List.of(), YEAR);
-    ca.issue(OPERATOR, List.of(), YEAR);
+    ca = TestCa.create(directory);
+    ca.issue(MANAGER, YEAR);
+    ca.issue(AGENT, YEAR);
+    ca.issue(OPERATOR, YEAR);
   }
 
   private TlsFiles open(CertificateHolder holder) throws IOException {
@@ -103,7 +103,7 @@ class TlsFilesTest {
   @Test
   void aPeerOfAnotherDomainIsRefused(@TempDir Path staging) throws Exception {
     copyCa(staging);
-    new PrivateCa(staging, "staging").issue(AGENT, List.of(), YEAR);
+    new TestCa(staging, "staging").issue(AGENT, YEAR);
     SSLContext manager = open(MANAGER).context(Set.of(CertificateRole.AGENT));
     TlsFiles agent = TlsFiles.open(staging, AGENT, ignored -> {});
     assertThatThrownBy(() -> connect(manager, agent.context(Set.of(CertificateRole.MANAGER))))
@@ -112,7 +112,7 @@ class TlsFilesTest {
 
   @Test
   void aStrangerCannotFillTheLog(@TempDir Path other) throws Exception {
-    PrivateCa.create(other).issue(AGENT, List.of(), YEAR);
+    TestCa.create(other).issue(AGENT, YEAR);
     SSLContext manager = open(MANAGER).context(Set.of(CertificateRole.AGENT));
     SSLContext stranger =
         TlsFiles.open(other, AGENT, ignored -> {}).context(Set.of(CertificateRole.MANAGER));
@@ -124,7 +124,7 @@ class TlsFilesTest {
 
   @Test
   void aCertificateOfAnotherCaIsRefused(@TempDir Path other) throws Exception {
-    PrivateCa.create(other).issue(AGENT, List.of(), YEAR);
+    TestCa.create(other).issue(AGENT, YEAR);
     SSLContext manager = open(MANAGER).context(Set.of(CertificateRole.AGENT));
     TlsFiles stranger = TlsFiles.open(other, AGENT, ignored -> {});
     assertThatThrownBy(() -> connect(manager, stranger.context(Set.of(CertificateRole.MANAGER))))
@@ -134,8 +134,8 @@ class TlsFilesTest {
   @Test
   void expiredMembersAreAcceptedForAWhileButNoOperator(@TempDir Path old) throws Exception {
     copyCa(old);
-    PrivateCa.open(old).issue(AGENT, List.of(), "-3d", 1);
-    PrivateCa.open(old).issue(OPERATOR, List.of(), "-3d", 1);
+    TestCa.open(old).issue(AGENT, 3, 1);
+    TestCa.open(old).issue(OPERATOR, 3, 1);
     SSLContext manager = open(MANAGER).context(EnumSet.allOf(CertificateRole.class));
     TlsFiles agent = TlsFiles.open(old, AGENT, warnings::add);
     assertThat(agent.remaining()).isNegative();
@@ -149,7 +149,7 @@ class TlsFilesTest {
   @Test
   void theGraceOfAnExpiredMemberEnds(@TempDir Path old) throws Exception {
     copyCa(old);
-    PrivateCa.open(old).issue(AGENT, List.of(), "-32d", 1);
+    TestCa.open(old).issue(AGENT, 32, 1);
     SSLContext manager = open(MANAGER).context(Set.of(CertificateRole.AGENT));
     SSLContext agent =
         TlsFiles.open(old, AGENT, ignored -> {}).context(Set.of(CertificateRole.MANAGER));
@@ -175,17 +175,17 @@ class TlsFilesTest {
   @Test
   void aNewCertificateOfANewCaIsUsedAtTheNextConnection(@TempDir Path hosts) throws Exception {
     copyCa(hosts);
-    PrivateCa.open(hosts).issue(MANAGER, List.of(), YEAR);
-    PrivateCa.open(hosts).issue(AGENT, List.of(), YEAR);
+    TestCa.open(hosts).issue(MANAGER, YEAR);
+    TestCa.open(hosts).issue(AGENT, YEAR);
     TlsFiles manager = TlsFiles.open(hosts, MANAGER, warnings::add);
     SSLContext server = manager.context(Set.of(CertificateRole.AGENT));
     SSLContext client =
         TlsFiles.open(hosts, AGENT, warnings::add).context(Set.of(CertificateRole.MANAGER));
     connect(server, client);
-    Files.delete(hosts.resolve(PrivateCa.FILE));
-    PrivateCa next = PrivateCa.create(hosts); // both roots are trusted now
+    Files.delete(hosts.resolve(TestCa.FILE));
+    TestCa next = TestCa.create(hosts); // both roots are trusted now
     touch(hosts.resolve(TlsFiles.ROOTS));
-    next.issue(MANAGER, List.of(), 2 * YEAR);
+    next.issue(MANAGER, 2 * YEAR);
     connect(server, client);
     assertThat(manager.remaining().toDays()).isGreaterThan(YEAR);
     assertThat(PemFile.read(hosts.resolve(TlsFiles.ROOTS)).certificates()).hasSize(2);
@@ -195,7 +195,7 @@ class TlsFilesTest {
   @Test
   void aDamagedFileChangesNothing(@TempDir Path hosts) throws Exception {
     copyCa(hosts);
-    Path file = PrivateCa.open(hosts).issue(AGENT, List.of(), YEAR);
+    Path file = TestCa.open(hosts).issue(AGENT, YEAR);
     TlsFiles agent = TlsFiles.open(hosts, AGENT, warnings::add);
     Files.writeString(file, "half a fi");
     touch(file);
@@ -210,7 +210,7 @@ class TlsFilesTest {
   @Test
   void theCertificateOfSomebodyElseIsNotTakenOver(@TempDir Path hosts) throws Exception {
     copyCa(hosts);
-    PrivateCa.open(hosts).issue(MANAGER, List.of(), YEAR);
+    TestCa.open(hosts).issue(MANAGER, YEAR);
     TlsFiles manager = TlsFiles.open(hosts, MANAGER, warnings::add);
     Path file = hosts.resolve(MANAGER.file());
     Files.copy(directory.resolve(AGENT.file()), file, StandardCopyOption.REPLACE_EXISTING);
@@ -226,7 +226,7 @@ class TlsFilesTest {
     assertThatThrownBy(() -> TlsFiles.open(hosts, AGENT, warnings::add))
         .hasMessageContaining("agent-orders.pg1.pem does not exist; to create it: primacy cert");
     copyCa(hosts);
-    PrivateCa.open(hosts).issue(MANAGER, List.of(), YEAR);
+    TestCa.open(hosts).issue(MANAGER, YEAR);
     Files.move(hosts.resolve(MANAGER.file()), hosts.resolve(AGENT.file()));
     assertThatThrownBy(() -> TlsFiles.open(hosts, AGENT, warnings::add))
         .hasMessageContaining("is the certificate of manager m1; issue one for agent orders/pg1");
@@ -242,16 +242,16 @@ class TlsFilesTest {
   @Test
   void aCertificateOfAnUnknownCaIsNotUsed(@TempDir Path hosts) throws Exception {
     copyCa(hosts);
-    PrivateCa.open(hosts).issue(AGENT, List.of(), YEAR);
+    TestCa.open(hosts).issue(AGENT, YEAR);
     Files.delete(hosts.resolve(TlsFiles.ROOTS));
-    Files.delete(hosts.resolve(PrivateCa.FILE));
-    PrivateCa.create(hosts);
+    Files.delete(hosts.resolve(TestCa.FILE));
+    TestCa.create(hosts);
     assertThatThrownBy(() -> TlsFiles.open(hosts, AGENT, warnings::add))
         .hasMessageContaining("agent-orders.pg1.pem: the certificate is not valid");
   }
 
   private static void copyCa(Path to) throws IOException {
-    for (String file : List.of(PrivateCa.FILE, TlsFiles.ROOTS)) {
+    for (String file : List.of(TestCa.FILE, TlsFiles.ROOTS)) {
       Files.copy(directory.resolve(file), to.resolve(file));
     }
   }

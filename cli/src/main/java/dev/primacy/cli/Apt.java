@@ -1,17 +1,19 @@
 package dev.primacy.cli;
 
 import dev.primacy.localcluster.OsUser;
-import dev.primacy.localcluster.ProgramRunner;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.Map;
 
 /** Installs missing packages with apt-get, if the caller may do so. */
 final class Apt {
 
-  private static final long MINUTES = 10;
+  private static final Duration LIMIT = Duration.ofHours(1);
 
   private Apt() {}
 
@@ -25,24 +27,16 @@ final class Apt {
   }
 
   private static void run(List<String> command) {
-    ProcessBuilder builder = new ProcessBuilder(command);
-    builder.environment().put("DEBIAN_FRONTEND", "noninteractive");
     // apt-get's output goes to standard error, because standard output is for results.
-    builder.redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.PIPE);
+    ProgramRunner apt =
+        new ProgramRunner(command)
+            .with(Map.of("DEBIAN_FRONTEND", "noninteractive"))
+            .onLine(System.err::println);
     try {
-      Process process = builder.start();
-      process.outputWriter().close();
-      try (var lines = process.inputReader()) {
-        lines.lines().forEach(System.err::println);
-      }
-      if (!process.waitFor(MINUTES, TimeUnit.MINUTES) || process.exitValue() != 0) {
-        process.destroyForcibly();
+      if (!apt.run(Deadline.in(LIMIT)).isGood()) {
         throw failed(command);
       }
     } catch (IOException e) {
-      throw failed(command);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
       throw failed(command);
     }
   }

@@ -1,10 +1,10 @@
 package dev.primacy.cli;
 
+import dev.primacy.certificates.PrivateCa;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
-import dev.primacy.tls.PrivateCa;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.nio.file.Path;

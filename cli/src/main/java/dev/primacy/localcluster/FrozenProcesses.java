@@ -1,5 +1,6 @@
 package dev.primacy.localcluster;
 
+import dev.primacy.os.ProgramRunner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,9 @@
 package dev.primacy.localcluster;
 
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -40,26 +38,9 @@ public final class Leftovers {
 
   /** Removes a playground's directory, but no directory that contains other files. */
   static void remove(Path directory) throws IOException {
-    if (!isPlayground(directory)) {
-      return;
+    if (isPlayground(directory)) {
+      DurableFiles.deleteTree(directory);
     }
-    Files.walkFileTree(
-        directory,
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-              throws IOException {
-            Files.delete(file);
-            return FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult postVisitDirectory(
-              Path folder, @org.jspecify.annotations.Nullable IOException e) throws IOException {
-            Files.delete(folder);
-            return FileVisitResult.CONTINUE;
-          }
-        });
   }
 
   /** Whether the directory contains only what a playground writes. */

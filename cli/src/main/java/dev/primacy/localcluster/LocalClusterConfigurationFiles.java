@@ -1,23 +1,22 @@
 package dev.primacy.localcluster;
 
+import dev.primacy.certificates.PrivateCa;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
+import dev.primacy.os.DurableFiles;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
-import dev.primacy.tls.PrivateCa;
 import java.io.IOException;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipal;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Writes the configuration files and passwords of a local cluster, in the format of a real
@@ -64,9 +63,7 @@ public final class LocalClusterConfigurationFiles {
             .mapToObj(i -> LETTERS.substring(i, i + 1))
             .collect(Collectors.joining());
     Files.createDirectories(file.resolveSibling("."));
-    Files.createFile(
-        file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    Files.writeString(file, password + "\n");
+    DurableFiles.write(file, password + "\n");
   }
 
   private void issueCertificates() throws IOException {
@@ -161,22 +158,10 @@ public final class LocalClusterConfigurationFiles {
             .getFileSystem()
             .getUserPrincipalLookupService()
             .lookupPrincipalByName(plan.user().name());
-    Files.walkFileTree(
-        plan.directory(),
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes)
-              throws IOException {
-            Files.setOwner(folder, owner);
-            return FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-              throws IOException {
-            Files.setOwner(file, owner);
-            return FileVisitResult.CONTINUE;
-          }
-        });
+    try (Stream<Path> files = Files.walk(plan.directory())) {
+      for (Path file : files.toList()) {
+        Files.setOwner(file, owner);
+      }
+    }
   }
 }

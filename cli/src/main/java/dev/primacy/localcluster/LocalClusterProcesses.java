@@ -6,6 +6,7 @@ import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.ProgramRunner;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -80,8 +81,6 @@ final class LocalClusterProcesses {
         javaHome(),
         "PRIMACY_JAVA_OPTS",
         LOG_COMMITS + " " + System.getenv().getOrDefault("PRIMACY_JAVA_OPTS", ""),
-        "PRIMACY_BUILD",
-        "never",
         "PRIMACY_CACHE",
         learns || StartupCacheTraining.isInUse() ? "" : "off");
   }

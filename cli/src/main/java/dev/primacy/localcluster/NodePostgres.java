@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
-import java.io.File;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -154,7 +154,7 @@ public final class NodePostgres {
   public Process session() throws IOException {
     List<String> command = new ArrayList<>(node.prefix());
     command.addAll(psql());
-    return new ProcessBuilder(command).directory(new File("/")).redirectErrorStream(true).start();
+    return new ProgramRunner(command).inRootDirectory().start();
   }
 
   private List<String> psql() {

@@ -2,6 +2,7 @@ package dev.primacy.localcluster;
 
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package dev.primacy.localcluster;
 
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -77,10 +77,8 @@ public final class PlaygroundDiscoveryDirectory {
           writeTo.resolveSibling("."), PosixFilePermissions.fromString("rwxr-xr-x"));
     }
     Path file = writeTo.resolve(marker.owner().pid() + SUFFIX);
-    Path whole = writeTo.resolve(marker.owner().pid() + ".new");
-    Files.writeString(whole, marker.text());
-    Files.setPosixFilePermissions(whole, PosixFilePermissions.fromString("rw-r--r--"));
-    return Files.move(whole, file, StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.write(file, marker.text(), PosixFilePermissions.fromString("rw-r--r--"));
+    return file;
   }
 
   private static List<Found> all(List<Path> folders) {

@@ -1,5 +1,6 @@
 package dev.primacy.localcluster;
 
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

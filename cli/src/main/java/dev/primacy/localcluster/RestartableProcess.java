@@ -2,7 +2,7 @@ package dev.primacy.localcluster;
 
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
-import java.io.File;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -57,16 +57,10 @@ final class RestartableProcess {
     if (isAlive() || isRetired) {
       return;
     }
-    ProcessBuilder builder = new ProcessBuilder(command);
-    builder.environment().clear();
-    builder.environment().putAll(environment);
-    builder
-        .directory(new File("/"))
-        .redirectErrorStream(true)
-        .redirectInput(new File("/dev/null"))
-        .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
     try {
-      process = Optional.of(builder.start());
+      process =
+          Optional.of(
+              new ProgramRunner(command).withOnly(environment).inRootDirectory().start(log));
       isKilledByUs = false;
     } catch (IOException e) {
       throw new CommandFailure(Exit.FAILED, "cannot start %s: %s".formatted(name, e.getMessage()));

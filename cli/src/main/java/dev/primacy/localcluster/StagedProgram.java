@@ -1,19 +1,16 @@
 package dev.primacy.localcluster;
 
-import dev.primacy.operatorclient.CommandFailure;
-import dev.primacy.operatorclient.Exit;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.nio.file.FileVisitResult;
+import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -24,7 +21,8 @@ import java.util.stream.Stream;
  */
 final class StagedProgram {
 
-  private static final String LAUNCHER = "primacy.launcher";
+  private static final List<String> LAUNCHER_FILES =
+      List.of("primacy", "lib/jvm.options", "lib/daemon.options", "lib/run-and-cache");
   // Tests name the build directory of `cli` here, because no start-up cache fits their class path.
   private static final String PROGRAM = "primacy.program";
 
@@ -36,11 +34,6 @@ final class StagedProgram {
   }
 
   static void stage(Path directory) throws IOException {
-    String launcher = System.getProperty(LAUNCHER, "");
-    if (launcher.isEmpty()) {
-      throw new CommandFailure(
-          Exit.CONFIGURATION, "the launcher script is unknown; start this program as ./primacy");
-    }
     Path lib = directory.resolve("lib");
     List<String> names = new ArrayList<>();
     for (Path source : classPath()) {
@@ -54,9 +47,13 @@ final class StagedProgram {
         Files.copy(learnt, lib.resolve(learnt.getFileName()));
       }
     }
-    Path copy = launcher(directory);
-    Files.copy(Path.of(launcher), copy, StandardCopyOption.REPLACE_EXISTING);
-    Files.setPosixFilePermissions(copy, PosixFilePermissions.fromString("rwxr-xr-x"));
+    for (String name : LAUNCHER_FILES) {
+      try (InputStream content = StagedProgram.class.getResourceAsStream("/launcher/" + name)) {
+        Files.copy(Objects.requireNonNull(content, name), directory.resolve(name));
+      }
+    }
+    Files.setPosixFilePermissions(
+        launcher(directory), PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
   /** Returns the jars or class directories of this program. */
@@ -88,28 +85,12 @@ final class StagedProgram {
   /** Keeps the modification time, because a start-up cache checks that too. */
   private static void copy(Path source, Path target) throws IOException {
     Files.createDirectories(target.getParent());
-    if (Files.isRegularFile(source)) {
-      Files.copy(source, target);
-      Files.setLastModifiedTime(target, Files.getLastModifiedTime(source));
-      return;
+    try (Stream<Path> files = Files.walk(source, FileVisitOption.FOLLOW_LINKS)) {
+      for (Path file : files.toList()) {
+        Path copy = Files.copy(file, target.resolve(source.relativize(file)));
+        Files.setLastModifiedTime(copy, Files.getLastModifiedTime(file));
+      }
     }
-    Files.walkFileTree(
-        source,
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes)
-              throws IOException {
-            Files.createDirectories(target.resolve(source.relativize(folder).toString()));
-            return FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-              throws IOException {
-            Files.copy(file, target.resolve(source.relativize(file).toString()));
-            return FileVisitResult.CONTINUE;
-          }
-        });
   }
 
   private static List<Path> jarsOf(Path built) {

@@ -12,15 +12,16 @@ import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.DurableFiles;
 import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
@@ -254,14 +255,9 @@ public final class StartupCacheTraining {
   /**
    * Moves the complete file into place at once. All users may read it, as the daemons' user must.
    */
-  private void install(Path learnt, Path target) throws IOException {
-    Path fresh = Files.createTempFile(home, "rehearsal-", ".new");
-    try {
-      Files.copy(learnt, fresh, StandardCopyOption.REPLACE_EXISTING, LinkOption.NOFOLLOW_LINKS);
-      Files.setPosixFilePermissions(fresh, PosixFilePermissions.fromString("rw-r--r--"));
-      Files.move(fresh, target, StandardCopyOption.ATOMIC_MOVE);
-    } finally {
-      Files.deleteIfExists(fresh);
+  private static void install(Path learnt, Path target) throws IOException {
+    try (InputStream cache = Files.newInputStream(learnt, LinkOption.NOFOLLOW_LINKS)) {
+      DurableFiles.write(target, cache, PosixFilePermissions.fromString("rw-r--r--"));
     }
   }
 

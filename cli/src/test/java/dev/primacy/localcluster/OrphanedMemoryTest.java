@@ -2,6 +2,7 @@ package dev.primacy.localcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

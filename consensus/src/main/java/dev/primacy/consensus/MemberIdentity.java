@@ -3,6 +3,7 @@ package dev.primacy.consensus;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
@@ -87,7 +88,7 @@ record MemberIdentity(Member self, UUID group, List<Member> members, Stage stage
       line(text, "member." + i + ".address", members.get(i).address());
       line(text, "member." + i + ".api", members.get(i).api());
     }
-    DurableFile.replace(file, text.toString());
+    DurableFiles.write(file, text.toString());
   }
 
   private static void line(StringBuilder text, String key, Object value) {

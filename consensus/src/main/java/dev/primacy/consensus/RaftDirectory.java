@@ -2,6 +2,7 @@ package dev.primacy.consensus;
 
 import dev.primacy.consensus.MemberIdentity.Stage;
 import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -121,7 +122,7 @@ public final class RaftDirectory implements AutoCloseable {
 
   /** Orders the next start to give up this membership. The process has to end for that. */
   public static void orderToLeave(Path root) throws IOException {
-    DurableFile.replace(
+    DurableFiles.write(
         root.resolve(RaftFilesArchive.ORDER), "the group has lost its majority for good\n");
   }
 

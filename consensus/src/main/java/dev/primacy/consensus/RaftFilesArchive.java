@@ -1,5 +1,6 @@
 package dev.primacy.consensus;
 
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +36,7 @@ final class RaftFilesArchive {
     for (Path file : found) {
       Files.move(file, aside.resolve(root.relativize(file)));
     }
-    DurableFile.forceNameOf(found.getFirst());
+    DurableFiles.syncDirectory(root);
   }
 
   private static Path next(Path folder) {

@@ -1,5 +1,6 @@
 package dev.primacy.consensus;
 
+import dev.primacy.os.DurableFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -33,7 +34,7 @@ final class SnapshotFiles {
     }
     MD5Hash md5 = MD5FileUtil.computeAndSaveMd5ForFile(file);
     // Ratis deletes the older log next, so both new files must be on disk under their names.
-    DurableFile.forceNameOf(file.toPath());
+    DurableFiles.syncDirectory(DurableFiles.parentOf(file.toPath()));
     storage.updateLatestSnapshot(
         new SingleFileSnapshotInfo(new FileInfo(file.toPath(), md5), last));
   }

@@ -22,10 +22,15 @@ public final class ModuleArrows {
 
   private static final String ROOT = "dev.primacy";
 
+  // The build keeps it from core, which depends on no module.
+  private static final List<String> FOR_ALL = List.of("os");
+
   private static final List<Module> MODULES =
       List.of(
           module("core"),
+          module("os"),
           module("tls"),
+          module("certificates", "tls"),
           module("consensus", "core", "tls", "api", "wire").owning("log", "raft"),
           module("postgres", "core"),
           module("monitor", "core", "postgres"),
@@ -59,9 +64,10 @@ public final class ModuleArrows {
               "tls"),
           module("pooler", "core", "api", "tls"),
           module("operatorclient", "core", "api", "tls"),
-          module("localcluster", "core", "api", "operatorclient", "tls"),
+          module("localcluster", "certificates", "core", "api", "operatorclient", "tls"),
           module(
               "cli",
+              "certificates",
               "core",
               "consensus",
               "postgres",
@@ -89,6 +95,7 @@ public final class ModuleArrows {
               "JDBC",
               List.of("java.sql..", "javax.sql..", "org.postgresql.."),
               List.of(
+                  "os",
                   "postgres",
                   "monitor",
                   "fencing",
@@ -130,6 +137,7 @@ public final class ModuleArrows {
                   "chaos")),
           new Library(
               "Micrometer", List.of("io.micrometer..", "io.prometheus.."), List.of("metrics")),
+          new Library("Bouncy Castle", List.of("org.bouncycastle.."), List.of("certificates")),
           new Library("picocli", List.of("picocli.."), List.of("cli", "chaos")));
 
   private ModuleArrows() {}
@@ -206,7 +214,8 @@ public final class ModuleArrows {
       String[] own =
           packages.stream().map(owned -> root + "." + owned + "..").toArray(String[]::new);
       String[] allowed =
-          Stream.concat(packages.stream(), uses.stream())
+          Stream.of(packages, uses, FOR_ALL)
+              .flatMap(List::stream)
               .map(used -> root + "." + used + "..")
               .toArray(String[]::new);
       return noClasses()

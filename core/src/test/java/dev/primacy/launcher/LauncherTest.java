@@ -31,7 +31,7 @@ final class LauncherTest {
 
   @Test
   void passesTheCommandOnToMain() throws Exception {
-    sandbox.installation().java("jvm/java-25", "25.0.1");
+    sandbox.installation().java("runtime", "25.0.1");
     Outcome outcome = sandbox.run("primacy", "topology", "--output", "two words");
     assertThat(outcome.code()).isZero();
     assertThat(outcome.out().lines())
@@ -55,20 +55,29 @@ final class LauncherTest {
   })
   void eachRoleHasItsOwnHeap(String program, String command, String heap, String main)
       throws Exception {
-    sandbox.installation().java("jvm/java-25", "25.0.1");
+    sandbox.sources().java("jvm/java-25", "25.0.1");
+    sandbox.file("testing/chaos/target/classpath", "lib/a.jar");
     assertThat(sandbox.run(program, command).out().lines()).contains(heap, main);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"cert, true", "playground, true", "manager, false", "agent, false"})
+  void onlyCommandsThatIssueCertificatesGetBouncyCastle(String command, boolean getsIt)
+      throws Exception {
+    sandbox.installation().java("runtime", "25.0.1");
+    assertThat(sandbox.run("primacy", command).out().contains("bcprov")).isEqualTo(getsIt);
   }
 
   @Test
   void becomesTheJvm() throws Exception {
-    sandbox.installation().java("jvm/java-25", "25.0.1", "echo $PPID");
+    sandbox.installation().java("runtime", "25.0.1", "echo $PPID");
     assertThat(sandbox.run("primacy", "version").out().strip())
         .isEqualTo(Long.toString(ProcessHandle.current().pid()));
   }
 
   @Test
   void returnsTheExitCode() throws Exception {
-    sandbox.installation().java("jvm/java-25", "25.0.1", "exit 3");
+    sandbox.installation().java("runtime", "25.0.1", "exit 3");
     assertThat(sandbox.run("primacy", "status").code()).isEqualTo(3);
     assertThat(sandbox.run("primacy", "topology").code()).isEqualTo(3);
   }
@@ -76,13 +85,12 @@ final class LauncherTest {
   @ParameterizedTest(name = "{0}")
   @CsvSource({
     "the older one is passed over, jvm/a-17, 17.0.15, jvm/b-25, 25.0.3, jvm/b-25",
-    "a newer one will do, jvm/a-11, 11, jvm/b-27, 27-ea, jvm/b-27",
-    "the bundled one comes first, runtime, 25.0.2, jvm/java-25, 25.0.3, runtime"
+    "a newer one will do, jvm/a-11, 11, jvm/b-27, 27-ea, jvm/b-27"
   })
   void choosesAJava(
       String why, String one, String versionOfOne, String two, String versionOfTwo, String chosen)
       throws Exception {
-    sandbox.installation();
+    sandbox.sources();
     sandbox.java(one, versionOfOne, "echo " + one);
     sandbox.java(two, versionOfTwo, "echo " + two);
     assertThat(sandbox.run("primacy", "version").out().strip()).as(why).isEqualTo(chosen);
@@ -90,7 +98,7 @@ final class LauncherTest {
 
   @Test
   void theNamedJavaComesFirstAndMustBeRight() throws Exception {
-    sandbox.installation().java("jvm/java-25", "25.0.1");
+    sandbox.installation().java("runtime", "25.0.1");
     Path named = sandbox.java("elsewhere/java", "25.0.2", "echo named");
     sandbox.with("PRIMACY_JAVA_HOME", named.toString());
     assertThat(sandbox.run("primacy", "version").out().strip()).isEqualTo("named");
@@ -106,7 +114,7 @@ final class LauncherTest {
 
   @Test
   void withoutAJavaItSaysInOneSentenceHowToGetOne() throws Exception {
-    sandbox.installation().java("jvm/java-17", "17.0.15");
+    sandbox.sources().java("jvm/java-17", "17.0.15");
     Outcome outcome = sandbox.run("primacy", "version");
     assertThat(outcome.code()).isEqualTo(78);
     assertThat(outcome.err())
@@ -116,7 +124,7 @@ final class LauncherTest {
 
   @Test
   void isFoundThroughLinksAndFromAnywhere() throws Exception {
-    sandbox.installation().java("jvm/java-25", "25.0.1");
+    sandbox.installation().java("runtime", "25.0.1");
     Path link = Files.createDirectories(sandbox.home().resolve("a b")).resolve("link");
     Files.createSymbolicLink(link, Path.of("../primacy"));
     Outcome outcome = sandbox.run(Path.of("/"), "a b/link", "version");
@@ -197,7 +205,7 @@ final class LauncherTest {
 
   @Test
   void theFirstStatusThatSucceedsMakesAStartUpCacheAndLaterCommandsUseIt() throws Exception {
-    sandbox.installation().java("jvm/java-25", "25.0.1", fakeCacheMaker());
+    sandbox.installation().java("runtime", "25.0.1", fakeCacheMaker());
     assertThat(sandbox.run("primacy", "status", "orders").out().strip())
         .isEqualTo("ran status orders");
     Path caches = sandbox.home().resolve("user/.cache/primacy");
@@ -214,7 +222,7 @@ final class LauncherTest {
 
   @Test
   void aNewerJarMakesTheCacheStale() throws Exception {
-    sandbox.installation().java("jvm/java-25", "25.0.1", fakeCacheMaker());
+    sandbox.installation().java("runtime", "25.0.1", fakeCacheMaker());
     sandbox.run("primacy", "status");
     Path caches = sandbox.home().resolve("user/.cache/primacy");
     Awaitility.await()
@@ -229,7 +237,7 @@ final class LauncherTest {
   @ParameterizedTest
   @CsvSource({"/nonexistent", "''"})
   void withoutAPlaceForTheCacheItRunsWithoutOne(String user) throws Exception {
-    sandbox.installation().java("jvm/java-25", "25.0.1", fakeCacheMaker());
+    sandbox.installation().java("runtime", "25.0.1", fakeCacheMaker());
     sandbox.without("HOME").with("XDG_CACHE_HOME", user.isEmpty() ? "" : "/dev/null/cache");
     Outcome outcome = sandbox.run("primacy", "status");
     assertThat(outcome.out().strip()).isEqualTo("ran status");
@@ -239,7 +247,7 @@ final class LauncherTest {
   @ParameterizedTest
   @ValueSource(strings = {"manager", "agent"})
   void aDaemonStartsFromTheCacheThatARehearsalWithItsJavaMade(String role) throws Exception {
-    sandbox.installation().java("jvm/java-25", "25.0.1", fakeCacheMaker());
+    sandbox.installation().java("runtime", "25.0.1", fakeCacheMaker());
     sandbox.file("lib/" + role + "-25.0.2.aot", "of another Java");
     Outcome without = sandbox.run("primacy", role);
     assertThat(without.out().strip()).isEqualTo("ran " + role);

@@ -20,6 +20,8 @@ final class Sandbox {
   /** How a launch ended. */
   record Outcome(int code, String out, String err) {}
 
+  private static final String LAUNCHER = "cli/src/main/resources/launcher/";
+
   private final Path folder;
   private final SortedMap<String, String> environment = new TreeMap<>();
 
@@ -73,6 +75,7 @@ final class Sandbox {
 
   /** A tree with sources, and a Maven that builds it by writing down what it was asked for. */
   Sandbox sources() throws IOException {
+    copyLauncher(LAUNCHER);
     file("pom.xml", "<project/>");
     file("cli/pom.xml", "<project/>");
     file("cli/src/main/java/Main.java", "class Main {}");
@@ -93,10 +96,18 @@ final class Sandbox {
   }
 
   Sandbox installation() throws IOException {
-    file("lib/classpath", "primacy-cli.jar:a.jar");
+    copyLauncher("");
+    file("lib/classpath", "primacy-cli.jar:bcprov-jdk18on-1.jar:a.jar");
     file("lib/primacy-cli.jar", "");
     file("lib/a.jar", "");
     return this;
+  }
+
+  private void copyLauncher(String to) throws IOException {
+    for (String name : List.of("primacy", "lib/run-and-cache")) {
+      script(to + name, Files.readString(root().resolve(LAUNCHER + name)));
+      age(to + name, 5);
+    }
   }
 
   Path file(String at, String content) throws IOException {

@@ -3,6 +3,7 @@ package dev.primacy.fencing;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.node.AgentMemory;
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -167,9 +168,7 @@ public final class AgentStateFile implements AutoCloseable {
       }
     }
     if (durably && isNew) {
-      try (FileChannel folder = FileChannel.open(directory, StandardOpenOption.READ)) {
-        folder.force(true); // makes the new directory entry durable, not only the content
-      }
+      DurableFiles.syncDirectory(directory);
     }
   }
 

@@ -1,7 +1,7 @@
 package dev.primacy.fencing;
 
 import dev.primacy.monitor.IncarnationObservations;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.Libc;
 import dev.primacy.postgres.LocalInstance;

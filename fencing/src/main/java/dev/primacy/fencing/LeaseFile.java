@@ -2,13 +2,12 @@ package dev.primacy.fencing;
 
 import dev.primacy.core.node.Lease;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +26,6 @@ public final class LeaseFile {
   private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
   private final Path file;
-  private final Path next;
   private final Path bootId;
 
   public LeaseFile(Path directory) {
@@ -36,7 +34,6 @@ public final class LeaseFile {
 
   LeaseFile(Path directory, Path bootId) {
     this.file = directory.resolve("lease");
-    this.next = directory.resolve("lease.next");
     this.bootId = bootId;
   }
 
@@ -64,15 +61,11 @@ public final class LeaseFile {
       return;
     }
     Lease held = lease.get();
-    Files.writeString(
-        next,
+    DurableFiles.writeWithoutSync(
+        file,
         "%s\n%s\n%d\n%d\n%d\n"
             .formatted(
-                VERSION, boot(), held.agent(), held.asked().nanos(), held.length().toNanos()),
-        StandardOpenOption.CREATE,
-        StandardOpenOption.WRITE,
-        StandardOpenOption.TRUNCATE_EXISTING);
-    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+                VERSION, boot(), held.agent(), held.asked().nanos(), held.length().toNanos()));
   }
 
   private boolean isThisBoot(String written) throws IOException {

@@ -2,10 +2,10 @@ package dev.primacy.manager;
 
 import dev.primacy.api.v1.HighWaterMark;
 import dev.primacy.api.v1.HighWaterMarks;
-import dev.primacy.consensus.DurableFile;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.observation.NodeHighWaterMark;
+import dev.primacy.os.DurableFiles;
 import dev.primacy.wire.ReportMapper;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -95,7 +95,7 @@ final class HighWaterMarkFile implements AutoCloseable {
       return;
     }
     try {
-      DurableFile.replace(file, next.toByteArray());
+      DurableFiles.write(file, next.toByteArray());
       saved = next;
       failing = false;
     } catch (IOException e) {

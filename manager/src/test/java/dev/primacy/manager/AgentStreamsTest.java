@@ -24,7 +24,7 @@ import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
-import dev.primacy.tls.PrivateCa;
+import dev.primacy.tls.TestCa;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
@@ -114,11 +114,11 @@ final class AgentStreamsTest {
 
   @Test
   void anAgentCannotUseTheCertificateOfAnotherNode(@TempDir Path files) throws Exception {
-    PrivateCa ca = PrivateCa.create(files);
+    TestCa ca = TestCa.create(files);
     CertificateHolder manager = new CertificateHolder(CertificateRole.MANAGER, "m1");
     CertificateHolder a = new CertificateHolder(CertificateRole.AGENT, state.id() + "/a");
-    ca.issue(manager, List.of(), 1);
-    ca.issue(a, List.of(), 1);
+    ca.issue(manager, 1);
+    ca.issue(a, 1);
     ChannelCredentials credentials =
         ConnectionSecurity.toManager(Optional.of(TlsFiles.open(files, a, _ -> {})));
     try (LoopbackServer secure =

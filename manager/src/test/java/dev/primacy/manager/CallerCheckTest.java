@@ -16,7 +16,7 @@ import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
-import dev.primacy.tls.PrivateCa;
+import dev.primacy.tls.TestCa;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.BindableService;
 import io.grpc.CallOptions;
@@ -89,9 +89,9 @@ class CallerCheckTest {
   @BeforeAll
   static void connect() throws IOException {
     GRPC.setLevel(Level.OFF); // it prints a stack trace for each message that it cannot read
-    PrivateCa ca = PrivateCa.create(directory);
+    TestCa ca = TestCa.create(directory);
     for (CertificateRole role : CertificateRole.values()) {
-      ca.issue(new CertificateHolder(role, "ada"), List.of(), 1);
+      ca.issue(new CertificateHolder(role, "ada"), 1);
     }
     server = new LoopbackServer(SERVICES, tls(CertificateRole.MANAGER));
     for (CertificateRole role : CertificateRole.values()) {

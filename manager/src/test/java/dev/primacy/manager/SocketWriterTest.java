@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
-import dev.primacy.tls.PrivateCa;
+import dev.primacy.tls.TestCa;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.netty.shaded.io.netty.bootstrap.Bootstrap;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
@@ -29,7 +29,6 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -164,8 +163,7 @@ final class SocketWriterTest {
   }
 
   private void secure(SslProvider provider) throws Exception {
-    PrivateCa.create(directory)
-        .issue(new CertificateHolder(CertificateRole.MANAGER, "m1"), List.of(), 1);
+    TestCa.create(directory).issue(new CertificateHolder(CertificateRole.MANAGER, "m1"), 1);
     TlsFiles files = TlsFiles.open(directory, CertificateRole.MANAGER, _ -> {});
     SslHandler encryption =
         SslContextBuilder.forServer(files.keyManager())

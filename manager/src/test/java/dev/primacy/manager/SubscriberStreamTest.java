@@ -11,7 +11,7 @@ import dev.primacy.api.v1.WatchTopologyResponse;
 import dev.primacy.manager.Http2Caller.Frame;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
-import dev.primacy.tls.PrivateCa;
+import dev.primacy.tls.TestCa;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.Attributes;
 import io.grpc.ManagedChannel;
@@ -64,8 +64,8 @@ final class SubscriberStreamTest {
 
   @Test
   void aGrpcClientGetsSmallAndLargeMessagesInOrder(@TempDir Path directory) throws Exception {
-    PrivateCa ca = PrivateCa.create(directory);
-    ca.issue(new CertificateHolder(CertificateRole.MANAGER, "m1"), List.of(), 1);
+    TestCa ca = TestCa.create(directory);
+    ca.issue(new CertificateHolder(CertificateRole.MANAGER, "m1"), 1);
     Optional<TlsFiles> tls =
         Optional.of(TlsFiles.open(directory, CertificateRole.MANAGER, _ -> {}));
     ManagedChannel channel =

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.observation.ProbeResult.Answer;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;

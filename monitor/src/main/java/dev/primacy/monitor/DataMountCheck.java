@@ -1,6 +1,6 @@
 package dev.primacy.monitor;
 
-import dev.primacy.postgres.DurableFiles;
+import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.MountPoints;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -4,7 +4,7 @@ import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.node.ObservedServer.Loaded;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.Postmaster;
 import dev.primacy.postgres.ServerState;
 import java.time.Duration;

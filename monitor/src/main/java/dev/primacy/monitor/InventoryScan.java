@@ -1,7 +1,7 @@
 package dev.primacy.monitor;
 
 import dev.primacy.core.node.ServerInventory;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.SuperuserSession;
 import java.io.File;

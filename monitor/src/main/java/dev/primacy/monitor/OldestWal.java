@@ -1,7 +1,7 @@
 package dev.primacy.monitor;
 
 import dev.primacy.core.cluster.Lsn;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.Segments;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package dev.primacy.monitor;
 
 import dev.primacy.core.node.ServerInventory;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
 import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@ package dev.primacy.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.node.ServerInventory;
-import dev.primacy.postgres.Deadline;
+import dev.primacy.os.Deadline;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;

@@ -1,11 +1,10 @@
 package dev.primacy.pooler;
 
 import dev.primacy.core.cluster.Address;
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -48,14 +47,8 @@ record PgBouncerDatabasesFile(Path file) {
     List<String> before = lines();
     List<String> after = before.stream().map(line -> pointed(line, primary)).toList();
     if (!after.equals(before)) {
-      Path draft = Files.createTempFile(directory(), "primacy", ".new");
-      try {
-        Files.write(draft, after, StandardOpenOption.SYNC, StandardOpenOption.WRITE);
-        Files.setPosixFilePermissions(draft, Files.getPosixFilePermissions(file));
-        Files.move(draft, file.toRealPath(), StandardCopyOption.ATOMIC_MOVE);
-      } finally {
-        Files.deleteIfExists(draft);
-      }
+      DurableFiles.write(
+          file.toRealPath(), String.join("\n", after) + "\n", Files.getPosixFilePermissions(file));
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.primacy.postgres;
 
+import dev.primacy.os.Deadline;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 

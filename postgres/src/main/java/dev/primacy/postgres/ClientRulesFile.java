@@ -2,6 +2,7 @@ package dev.primacy.postgres;
 
 import dev.primacy.core.node.ServerFinding;
 import dev.primacy.core.node.ServerFinding.Kind;
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;

@@ -1,6 +1,7 @@
 package dev.primacy.postgres;
 
 import dev.primacy.core.node.ServerFinding;
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;

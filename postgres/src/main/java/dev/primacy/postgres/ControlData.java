@@ -1,6 +1,8 @@
 package dev.primacy.postgres;
 
 import dev.primacy.core.cluster.Lsn;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,11 +21,11 @@ public record ControlData(Map<String, String> entries) {
     Map<String, String> entries = new TreeMap<>();
     Path program = config.program("pg_controldata");
     EffectOutcome read =
-        Program.inEnglish(
-                List.of(program.toString(), directory.path().toString()),
-                Map.of(),
-                line -> put(line, entries))
-            .run(deadline);
+        EffectOutcome.of(
+            new ProgramRunner(List.of(program.toString(), directory.path().toString()))
+                .inEnglish()
+                .onLine(line -> put(line, entries))
+                .run(deadline));
     if (read instanceof EffectOutcome.Failed failed) {
       throw new IOException(failed.reason());
     }

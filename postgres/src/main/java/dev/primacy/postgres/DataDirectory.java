@@ -1,6 +1,7 @@
 package dev.primacy.postgres;
 
 import dev.primacy.core.cluster.Position;
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

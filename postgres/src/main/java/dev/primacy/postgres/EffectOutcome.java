@@ -1,5 +1,6 @@
 package dev.primacy.postgres;
 
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.sql.SQLException;
 
@@ -33,6 +34,10 @@ public sealed interface EffectOutcome {
 
   static EffectOutcome failed(String reason) {
     return new Failed(reason);
+  }
+
+  static EffectOutcome of(ProgramRunner.Ended program) {
+    return program.failure().map(EffectOutcome::failed).orElse(DONE);
   }
 
   /** Converts the result of a wait: done, or failed with the reason {@code otherwise}. */

@@ -2,6 +2,7 @@ package dev.primacy.postgres;
 
 import dev.primacy.core.cluster.Epoch;
 import dev.primacy.core.node.LocalEffect.WriteMarker;
+import dev.primacy.os.Deadline;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

@@ -8,6 +8,7 @@ import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.Timeline;
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -1,5 +1,7 @@
 package dev.primacy.postgres;
 
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.TextWithAnyBytes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

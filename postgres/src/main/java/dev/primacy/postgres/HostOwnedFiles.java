@@ -2,6 +2,7 @@ package dev.primacy.postgres;
 
 import static java.util.stream.Collectors.joining;
 
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

@@ -2,12 +2,13 @@ package dev.primacy.postgres;
 
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Position;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.HistoryFiles.Fork;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.regex.Matcher;
@@ -44,7 +45,8 @@ public final class IntactWal {
             first.get().toString(),
             last.get().toString());
     List<String> lines = new ArrayList<>();
-    EffectOutcome read = Program.inEnglish(command, Map.of(), lines::add).run(deadline);
+    EffectOutcome read =
+        EffectOutcome.of(new ProgramRunner(command).inEnglish().onLine(lines::add).run(deadline));
     for (String line : lines) {
       Matcher found = LAST_RECORD.matcher(line);
       if (found.matches()) {

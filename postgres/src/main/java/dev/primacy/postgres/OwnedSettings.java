@@ -1,6 +1,8 @@
 package dev.primacy.postgres;
 
 import dev.primacy.core.cluster.DurabilityRule;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;

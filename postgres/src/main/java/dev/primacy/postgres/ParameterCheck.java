@@ -1,5 +1,8 @@
 package dev.primacy.postgres;
 
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,11 +58,10 @@ public final class ParameterCheck {
   /** Returns the names of the parameters that belong into a configuration file. */
   public static List<String> names(Path binDir) throws IOException {
     List<String> names = new ArrayList<>();
-    EffectOutcome _ =
-        Program.inEnglish(
-                List.of(binDir.resolve("postgres").toString(), "--describe-config"),
-                Map.of(),
-                line -> names.add(line.split("\t", 2)[0]))
+    var _ =
+        new ProgramRunner(List.of(binDir.resolve("postgres").toString(), "--describe-config"))
+            .inEnglish()
+            .onLine(line -> names.add(line.split("\t", 2)[0]))
             .run(Deadline.in(PATIENCE));
     return List.copyOf(names);
   }
@@ -70,11 +72,10 @@ public final class ParameterCheck {
     Path directory = Files.createTempDirectory("primacy-parameters");
     try {
       Files.writeString(directory.resolve("postgresql.conf"), HostOwnedFiles.lines(parameters));
-      EffectOutcome _ =
-          Program.inEnglish(
-                  List.of(program.toString(), "-C", "port", "-D", directory.toString()),
-                  Map.of(),
-                  line -> take(line, parameters))
+      var _ =
+          new ProgramRunner(List.of(program.toString(), "-C", "port", "-D", directory.toString()))
+              .inEnglish()
+              .onLine(line -> take(line, parameters))
               .run(Deadline.in(PATIENCE));
     } finally {
       DurableFiles.deleteTree(directory);

@@ -1,6 +1,8 @@
 package dev.primacy.postgres;
 
 import dev.primacy.core.cluster.Address;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -11,7 +13,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -164,7 +165,8 @@ public final class PostgresPrerequisites {
   static int majorVersion(LocalServerSettings config) throws IOException {
     List<String> lines = new ArrayList<>();
     List<String> command = List.of(config.program("postgres").toString(), "--version");
-    EffectOutcome said = new Program(command, Map.of(), lines::add).run(Deadline.in(PATIENCE));
+    EffectOutcome said =
+        EffectOutcome.of(new ProgramRunner(command).onLine(lines::add).run(Deadline.in(PATIENCE)));
     Matcher version = VERSION.matcher(lines.isEmpty() ? "" : lines.getFirst());
     if (said instanceof EffectOutcome.Failed || !version.matches()) {
       throw new IOException(command + " says " + lines);

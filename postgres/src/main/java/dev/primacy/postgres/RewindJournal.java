@@ -1,6 +1,9 @@
 package dev.primacy.postgres;
 
 import dev.primacy.core.cluster.Lsn;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.TextWithAnyBytes;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package dev.primacy.postgres;
 
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Position;
+import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.HistoryFiles.Fork;
 import java.io.EOFException;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package dev.primacy.postgres;
 
+import dev.primacy.os.Deadline;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -11,8 +12,6 @@ import java.util.concurrent.locks.ReentrantLock;
  * long effect only waits, the state may be read. A long effect ends early when it is given up.
  */
 public final class ServerStateLock {
-
-  private static final Duration LONGEST_PAUSE = Duration.ofMillis(20);
 
   // Fair, because otherwise an effect that polls every millisecond would keep the agent from
   // reading the state.
@@ -69,7 +68,7 @@ public final class ServerStateLock {
 
   /**
    * Like {@link Deadline#await}, but the server's state may be read between the checks. The checks
-   * become rarer while the wait lasts, as {@link #pause} says.
+   * become rarer while the wait lasts, as {@link Deadline#pause} says.
    */
   public boolean await(Deadline deadline, Duration interval, Deadline.Condition condition)
       throws SQLException, IOException {
@@ -80,20 +79,11 @@ public final class ServerStateLock {
       }
       aside(() -> {
         LockSupport.parkNanos(
-            pause(interval, Duration.ofNanos(System.nanoTime() - begun)).toNanos());
+            Deadline.pause(interval, Duration.ofNanos(System.nanoTime() - begun)).toNanos());
         return true;
       });
     }
     return true;
-  }
-
-  /**
-   * Returns the time until the next check: a tenth of the time waited, up to 20 ms, but at least
-   * {@code interval}. A start can take minutes, and frequent checks would slow it down.
-   */
-  static Duration pause(Duration interval, Duration waited) {
-    long tenth = Math.min(waited.toNanos() / 10, LONGEST_PAUSE.toNanos());
-    return Duration.ofNanos(Math.max(interval.toNanos(), tenth));
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.primacy.postgres;
 
+import dev.primacy.os.Deadline;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

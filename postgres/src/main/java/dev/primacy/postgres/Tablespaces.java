@@ -1,5 +1,6 @@
 package dev.primacy.postgres;
 
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

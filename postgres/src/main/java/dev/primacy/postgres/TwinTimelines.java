@@ -3,6 +3,7 @@ package dev.primacy.postgres;
 import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.Timeline;
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

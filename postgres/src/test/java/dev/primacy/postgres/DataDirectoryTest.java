@@ -2,6 +2,7 @@ package dev.primacy.postgres;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -3,6 +3,7 @@ package dev.primacy.postgres;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.Lsn;
+import dev.primacy.os.Deadline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@ package dev.primacy.postgres;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.os.Deadline;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -13,7 +14,7 @@ final class ServerStateLockTest {
   @ParameterizedTest
   @CsvSource({"2, 0, 2", "2, 20, 2", "2, 100, 10", "2, 60000, 20", "50, 60000, 50"})
   void checksBecomeRarerWhileAWaitLasts(long interval, long waited, long pause) {
-    assertThat(ServerStateLock.pause(Duration.ofMillis(interval), Duration.ofMillis(waited)))
+    assertThat(Deadline.pause(Duration.ofMillis(interval), Duration.ofMillis(waited)))
         .isEqualTo(Duration.ofMillis(pause));
   }
 

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.TextWithAnyBytes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

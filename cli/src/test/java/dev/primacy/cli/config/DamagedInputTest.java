@@ -2,10 +2,10 @@ package dev.primacy.cli.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.primacy.certificates.PrivateCa;
 import dev.primacy.core.given.DamagedInput;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
-import dev.primacy.tls.PrivateCa;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.nio.file.Files;

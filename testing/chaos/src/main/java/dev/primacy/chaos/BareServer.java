@@ -4,9 +4,9 @@ import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.NodePostgres;
-import dev.primacy.localcluster.ProgramRunner;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -97,7 +97,7 @@ final class BareServer implements AutoCloseable {
   /** Creates this server again, as a standby of {@code source}. */
   void copyFrom(BareServer source) {
     closeSession();
-    ProgramRunner.require(List.of("rm", "-rf", data().toString()), "");
+    SetupCommand.require(List.of("rm", "-rf", data().toString()), "");
     program(
         "pg_basebackup",
         "--pgdata=" + data(),

@@ -4,7 +4,6 @@ import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.localcluster.PlaygroundDiscoveryDirectory;
 import dev.primacy.localcluster.PostgresPrograms;
-import dev.primacy.localcluster.ProgramRunner;
 import dev.primacy.localcluster.StartupCacheTraining;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
@@ -94,7 +93,7 @@ final class FailoverBench implements Callable<Integer> {
     MachineInfo machine = MachineInfo.here();
     LocalClusterLayout.Wish wish =
         new LocalClusterLayout.Wish(directory, programs, OsUser.forCaller(), NODES, false);
-    ProgramRunner.require(List.of("chown", wish.user().name(), directory.toString()), "");
+    SetupCommand.require(List.of("chown", wish.user().name(), directory.toString()), "");
     rehearse(in(directory.resolve("rehearsal"), wish), out);
     List<Duration> floor =
         withoutFloor ? List.of() : PlainPostgresFailover.measure(wish, trials, out);

@@ -2,7 +2,7 @@ package dev.primacy.chaos;
 
 import dev.primacy.core.cluster.Address;
 import dev.primacy.localcluster.HostPlacement;
-import dev.primacy.localcluster.ProgramRunner;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -93,7 +93,7 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
 
   private static Process hold() {
     try {
-      Process holder = new ProcessBuilder("unshare", "--net", "sleep", "infinity").start();
+      Process holder = new ProgramRunner(List.of("unshare", "--net", "sleep", "infinity")).start();
       Path here = Files.readSymbolicLink(Path.of("/proc/thread-self/ns/net"));
       Path there = Path.of("/proc/" + holder.pid() + "/ns/net");
       long deadline = System.nanoTime() + LIMIT.toNanos();
@@ -128,18 +128,18 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
     at(host, "nft", "add", "table", "inet", "cut");
     List<String> command = new ArrayList<>(prefix(host));
     command.addAll(List.of("nft", "-f", "-"));
-    ProgramRunner.require(command, "table inet cut {\n" + direction.chains + "\n}\n");
+    SetupCommand.require(command, "table inet cut {\n" + direction.chains + "\n}\n");
     return () -> at(host, "nft", "delete", "table", "inet", "cut");
   }
 
   private static void here(String... command) {
-    ProgramRunner.require(List.of(command), "");
+    SetupCommand.require(List.of(command), "");
   }
 
   private void at(int host, String... command) {
     List<String> whole = new ArrayList<>(prefix(host));
     whole.addAll(List.of(command));
-    ProgramRunner.require(whole, "");
+    SetupCommand.require(whole, "");
   }
 
   @Override

@@ -2,9 +2,9 @@ package dev.primacy.chaos;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
-import dev.primacy.localcluster.ProgramRunner;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.ProgramRunner;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.util.List;
@@ -58,7 +58,7 @@ public final class OwnNetwork {
         throw new CommandFailure(Exit.FAILED, "cannot enter a network namespace: " + e);
       }
       if (entered) {
-        ProgramRunner.require(List.of("ip", "link", "set", "lo", "up"), "");
+        SetupCommand.require(List.of("ip", "link", "set", "lo", "up"), "");
       }
     }
     return entered;

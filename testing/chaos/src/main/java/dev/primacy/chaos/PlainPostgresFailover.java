@@ -2,7 +2,6 @@ package dev.primacy.chaos;
 
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalClusterLayout;
-import dev.primacy.localcluster.ProgramRunner;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ConnectionString;
 import dev.primacy.operatorclient.Exit;
@@ -63,8 +62,8 @@ final class PlainPostgresFailover implements AutoCloseable {
     String password = UUID.randomUUID().toString();
     Files.writeString(directory.resolve("password"), password);
     Files.writeString(directory.resolve("passfile"), "*:*:*:*:" + password + "\n");
-    ProgramRunner.require(List.of("chmod", "600", directory + "/passfile"), "");
-    ProgramRunner.require(
+    SetupCommand.require(List.of("chmod", "600", directory + "/passfile"), "");
+    SetupCommand.require(
         List.of("chown", "-R", wish.user().name(), wish.directory().toString()), "");
     List<BareServer> servers =
         IntStream.range(0, SERVERS)
@@ -85,7 +84,7 @@ final class PlainPostgresFailover implements AutoCloseable {
     } finally {
       servers.forEach(BareServer::close);
     }
-    ProgramRunner.require(
+    SetupCommand.require(
         List.of("rm", "-rf", directory.toString()), ""); // after a failure it is needed
     return gaps;
   }

@@ -6,7 +6,7 @@ import dev.primacy.core.cluster.Address;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
-import dev.primacy.localcluster.ProgramRunner;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;

@@ -8,7 +8,6 @@ import dev.primacy.core.cluster.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
-import dev.primacy.localcluster.ProgramRunner;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -172,7 +171,7 @@ class ApplicationsIT {
 
   @Test
   void driversAndScriptsFindTheNewPrimary() throws Exception {
-    ProgramRunner.require(
+    SetupCommand.require(
         List.of(
             "protoc",
             "-I" + Path.of("../../api/src/main/proto").toRealPath(),

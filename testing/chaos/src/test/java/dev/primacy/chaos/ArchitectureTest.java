@@ -1,5 +1,6 @@
 package dev.primacy.chaos;
 
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -7,6 +8,9 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.primacy.architecture.ModuleArrows;
 import dev.primacy.architecture.WallClocks;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.ProgramRunner;
+import java.nio.file.StandardCopyOption;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -21,7 +25,23 @@ final class ArchitectureTest {
   private static final JavaClasses PRODUCTION = ModuleArrows.production();
 
   static Stream<ArchRule> rules() {
-    return Stream.concat(ModuleArrows.rules().stream(), Stream.of(WallClocks.rule()));
+    return Stream.concat(
+        ModuleArrows.rules().stream(),
+        Stream.of(
+            WallClocks.rule(),
+            noClasses()
+                .that()
+                .doNotBelongToAnyOf(ProgramRunner.class)
+                .should()
+                .dependOnClassesThat()
+                .belongToAnyOf(ProcessBuilder.class)
+                .orShould()
+                .callMethod(Runtime.class, "exec", String[].class),
+            noClasses()
+                .that()
+                .doNotBelongToAnyOf(DurableFiles.class)
+                .should()
+                .accessField(StandardCopyOption.class, "ATOMIC_MOVE")));
   }
 
   @ParameterizedTest

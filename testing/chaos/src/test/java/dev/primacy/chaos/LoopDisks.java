@@ -5,7 +5,6 @@ import dev.primacy.core.cluster.NodeId;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
-import dev.primacy.localcluster.ProgramRunner;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -76,8 +75,8 @@ final class LoopDisks implements RealCluster.Basement {
     try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
       file.setLength(bytes);
     }
-    ProgramRunner.require(List.of("mkfs.ext4", "-q", image.toString()), "");
-    ProgramRunner.require(List.of("mount", "-o", "loop", image.toString(), mount.toString()), "");
+    SetupCommand.require(List.of("mkfs.ext4", "-q", image.toString()), "");
+    SetupCommand.require(List.of("mount", "-o", "loop", image.toString(), mount.toString()), "");
   }
 
   /** Makes the disk of PostgreSQL hang; what the agent writes lies elsewhere. */
@@ -131,7 +130,7 @@ final class LoopDisks implements RealCluster.Basement {
     for (SortedMap<?, Path> mounts : List.of(ofManagers, ofAgents, ofData)) {
       mounts
           .values()
-          .forEach(mount -> ProgramRunner.require(List.of("umount", mount.toString()), ""));
+          .forEach(mount -> SetupCommand.require(List.of("umount", mount.toString()), ""));
       mounts.clear();
     }
   }

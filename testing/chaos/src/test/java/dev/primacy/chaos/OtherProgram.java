@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.localcluster.LocalCluster;
-import dev.primacy.localcluster.ProgramRunner;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

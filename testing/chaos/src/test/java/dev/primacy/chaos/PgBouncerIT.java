@@ -9,7 +9,6 @@ import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalCluster;
-import dev.primacy.localcluster.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -107,7 +106,7 @@ class PgBouncerIT {
     }
     for (OtherProgram load : loads) {
       // pgbench takes this signal for the end of its time.
-      ProgramRunner.require(List.of("kill", "-ALRM", "" + load.process().pid()), "");
+      SetupCommand.require(List.of("kill", "-ALRM", "" + load.process().pid()), "");
       assertThat(load.awaitSuccess())
           .doesNotContain("error", "aborted")
           .containsPattern("actually processed: [1-9]");

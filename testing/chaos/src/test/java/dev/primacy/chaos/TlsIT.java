@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.certificates.PrivateCa;
 import dev.primacy.client.PrimacyDataSource;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.ManagerId;
@@ -13,11 +14,9 @@ import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
-import dev.primacy.localcluster.ProgramRunner;
 import dev.primacy.metrics.Page;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
-import dev.primacy.tls.PrivateCa;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.net.URI;
@@ -30,6 +29,8 @@ import java.nio.file.attribute.UserPrincipal;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -209,7 +210,7 @@ class TlsIT {
         told.addAll(run.err());
       }
       for (long process : concat(cluster.managerPids(), cluster.agentPids())) {
-        ProgramRunner.require(List.of("kill", "-QUIT", Long.toString(process)), ""); // thread dump
+        SetupCommand.require(List.of("kill", "-QUIT", Long.toString(process)), ""); // thread dump
       }
       assertThat(told).noneMatch(search::contains);
       assertThat(search.processes()).isEmpty();
@@ -252,7 +253,10 @@ class TlsIT {
     for (Path certificate : certificates) {
       TlsFiles holder = open(files, certificate);
       int days = holder.holder().role() == CertificateRole.OPERATOR ? 4 : 1;
-      Files.setOwner(next.issue(holder.holder(), List.of("localhost"), "-3d", days), owner);
+      Files.setOwner(
+          next.issue(
+              holder.holder(), List.of("localhost"), Instant.now().minus(Duration.ofDays(3)), days),
+          owner);
     }
   }
 

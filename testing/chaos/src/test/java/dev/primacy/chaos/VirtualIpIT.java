@@ -7,7 +7,7 @@ import dev.primacy.core.cluster.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
-import dev.primacy.localcluster.ProgramRunner;
+import dev.primacy.os.ProgramRunner;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;

@@ -1,14 +1,37 @@
-package dev.primacy.postgres;
+package dev.primacy.os;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-final class ProgramTest {
+final class ProgramRunnerTest {
+
+  private static final Duration LIMIT = Duration.ofMinutes(1);
+
+  @Test
+  void aFailureNamesTheProgramAndItsLastLines() {
+    ProgramRunner.Ended ended =
+        ProgramRunner.run(List.of("/bin/sh"), "seq 99999; echo no >&2; exit 1", LIMIT);
+    assertThat(ended.failure()).contains("sh failed: 99996 / 99997 / 99998 / 99999 / no");
+    assertThat(ended.output()).hasSizeLessThan(200_000);
+  }
+
+  @Test
+  void aProgramIsKilledWhenItsDeadlineIsGivenUp() throws IOException {
+    CompletableFuture<ProcessHandle> started = new CompletableFuture<>();
+    ProgramRunner.Ended ended =
+        new ProgramRunner(List.of("sh", "-c", "echo $$; exec sleep 600"))
+            .onLine(pid -> started.complete(ProcessHandle.of(Long.parseLong(pid)).orElseThrow()))
+            .run(Deadline.in(LIMIT, started::isDone));
+    assertThat(ended.failure()).contains("sh was cancelled");
+    assertThat(started.thenCompose(ProcessHandle::onExit)).succeedsWithin(LIMIT);
+  }
 
   /** With systemd's variables, PostgreSQL would report for the agent's unit. */
   @Test
@@ -35,8 +58,8 @@ final class ProgramTest {
 
   /** Starts a program in the same way as an agent starts PostgreSQL. */
   static final class Agent {
-    public static void main(String[] arguments) throws Exception {
-      System.exit(Program.builder(List.of("env")).inheritIO().start().waitFor());
+    public static void main(String[] arguments) {
+      System.out.print(ProgramRunner.run(List.of("env"), "", LIMIT).output());
     }
   }
 }

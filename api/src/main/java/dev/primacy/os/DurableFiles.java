@@ -1,14 +1,15 @@
-package dev.primacy.postgres;
+package dev.primacy.os;
 
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
-import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
-import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.io.InputStream;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -17,9 +18,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -29,22 +32,54 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DurableFiles {
 
+  private static final Set<PosixFilePermission> OWNER_ONLY =
+      PosixFilePermissions.fromString("rw-------");
+
   private DurableFiles() {}
 
   /** Replaces {@code file}. Only its owner can read the new file. */
   public static void write(Path file, String content) throws IOException {
-    Path draft = file.resolveSibling(file.getFileName() + ".primacy-draft");
+    write(file, TextWithAnyBytes.encode(content));
+  }
+
+  public static void write(Path file, byte[] content) throws IOException {
+    write(file, new ByteArrayInputStream(content), OWNER_ONLY);
+  }
+
+  /** Replaces {@code file} by one with these permissions, whatever the umask is. */
+  public static void write(Path file, String content, Set<PosixFilePermission> permissions)
+      throws IOException {
+    write(file, new ByteArrayInputStream(TextWithAnyBytes.encode(content)), permissions);
+  }
+
+  public static void write(Path file, InputStream content, Set<PosixFilePermission> permissions)
+      throws IOException {
+    Path draft = draftOf(file);
     Files.deleteIfExists(draft);
-    Files.createFile(
-        draft, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    try (FileChannel channel = FileChannel.open(draft, WRITE, CREATE, TRUNCATE_EXISTING)) {
-      ByteBuffer bytes = ByteBuffer.wrap(TextWithAnyBytes.encode(content));
-      while (bytes.hasRemaining()) {
-        channel.write(bytes);
-      }
+    try (FileChannel channel =
+        FileChannel.open(
+            draft, Set.of(CREATE_NEW, WRITE), PosixFilePermissions.asFileAttribute(OWNER_ONLY))) {
+      content.transferTo(Channels.newOutputStream(channel));
+      Files.setPosixFilePermissions(draft, permissions);
       channel.force(true);
+    } catch (IOException e) {
+      Files.deleteIfExists(draft); // the disk may be full
+      throw e;
     }
     move(draft, file);
+  }
+
+  /**
+   * Replaces {@code file} without waiting for the disk. Other processes never see half of it, but a
+   * power cut may damage it.
+   */
+  public static void writeWithoutSync(Path file, String content) throws IOException {
+    Files.move(Files.writeString(draftOf(file), content), file, ATOMIC_MOVE, REPLACE_EXISTING);
+  }
+
+  /** The name is always the same, so crashes leave at most one draft. A file has one writer. */
+  private static Path draftOf(Path file) {
+    return file.resolveSibling(file.getFileName() + ".primacy-draft");
   }
 
   /** Writes the file only if its content differs. Returns whether it wrote. */
@@ -70,7 +105,7 @@ public final class DurableFiles {
 
   /** Replaces {@code to} by a copy of {@code from}. */
   public static void copy(Path from, Path to) throws IOException {
-    Path draft = to.resolveSibling(to.getFileName() + ".primacy-draft");
+    Path draft = draftOf(to);
     Files.copy(from, draft, REPLACE_EXISTING);
     try (FileChannel channel = FileChannel.open(draft, WRITE)) {
       channel.force(true);
@@ -89,7 +124,8 @@ public final class DurableFiles {
     }
   }
 
-  static void syncDirectory(Path directory) throws IOException {
+  /** Makes the names in a directory durable. Syncing a new file covers only its content. */
+  public static void syncDirectory(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory, READ)) {
       channel.force(true);
     }
@@ -131,7 +167,7 @@ public final class DurableFiles {
   }
 
   /** Returns the names in a directory. It is fast enough to list {@code pg_wal} at every look. */
-  static List<String> names(Path directory) throws IOException {
+  public static List<String> names(Path directory) throws IOException {
     String[] names = directory.toFile().list();
     if (names != null) {
       return List.of(names);

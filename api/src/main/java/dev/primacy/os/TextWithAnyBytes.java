@@ -1,4 +1,4 @@
-package dev.primacy.postgres;
+package dev.primacy.os;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

@@ -1,4 +1,4 @@
-package dev.primacy.postgres;
+package dev.primacy.os;
 
 import java.io.IOException;
 import java.sql.SQLException;
@@ -13,6 +13,8 @@ import java.util.function.BooleanSupplier;
  * <p>Each method that waits or runs a program takes a deadline, so that none can wait forever.
  */
 public record Deadline(long atNanos, BooleanSupplier givenUp) {
+
+  private static final Duration LONGEST_PAUSE = Duration.ofMillis(20);
 
   /** A condition that {@link #await} waits for. */
   @FunctionalInterface
@@ -57,9 +59,17 @@ public record Deadline(long atNanos, BooleanSupplier givenUp) {
       if (hasPassed()) {
         return false;
       }
-      LockSupport.parkNanos(
-          ServerStateLock.pause(interval, Duration.ofNanos(System.nanoTime() - begun)).toNanos());
+      LockSupport.parkNanos(pause(interval, Duration.ofNanos(System.nanoTime() - begun)).toNanos());
     }
     return true;
+  }
+
+  /**
+   * Returns the time until the next check: a tenth of the time waited, up to 20 ms, but at least
+   * {@code interval}. A start can take minutes, and frequent checks would slow it down.
+   */
+  public static Duration pause(Duration interval, Duration waited) {
+    long tenth = Math.min(waited.toNanos() / 10, LONGEST_PAUSE.toNanos());
+    return Duration.ofNanos(Math.max(interval.toNanos(), tenth));
   }
 }

@@ -1,0 +1,224 @@
+package dev.primacy.os;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedReader;
+import java.io.File;
+import java.io.IOException;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * Starts a child process, or runs it until it ends or a deadline passes. Standard output and
+ * standard error are read together. An instance serves for one run.
+ */
+public final class ProgramRunner {
+
+  private static final int LONGEST_OUTPUT = 1 << 16;
+  private static final int LINES_IN_MESSAGE = 5;
+  // A process that the program left behind may keep the output open.
+  private static final Duration FOR_LAST_OUTPUT = Duration.ofSeconds(2);
+  private static final Duration INTERVAL = Duration.ofMillis(50);
+
+  private final ProcessBuilder builder;
+  private final StringBuilder output = new StringBuilder(); // guarded by this
+  private Consumer<String> onLine = line -> {};
+  private String input = "";
+  private volatile boolean saidEnough;
+
+  /**
+   * The result of a run.
+   *
+   * @param failure what went wrong, with the program's name; empty after a success
+   * @param output the end of the output; for a program that did not finish, the reason
+   */
+  public record Ended(Optional<String> failure, String output) {
+
+    private static Ended unfinished(String reason) {
+      return new Ended(Optional.of(reason), reason);
+    }
+
+    public boolean isGood() {
+      return failure.isEmpty();
+    }
+
+    public String lastLine() {
+      return output.lines().filter(line -> !line.isBlank()).reduce("", (earlier, line) -> line);
+    }
+  }
+
+  public ProgramRunner(List<String> command) {
+    builder = new ProcessBuilder(List.copyOf(command)).redirectErrorStream(true);
+    builder.environment().keySet().removeIf(ProgramRunner::isForThisProcessOnly);
+  }
+
+  /**
+   * With the caller's {@code PGHOST}, a program would connect to another server. With systemd's
+   * variables, PostgreSQL would report that the agent's unit is ready, or that it stops.
+   */
+  private static boolean isForThisProcessOnly(String variable) {
+    return variable.startsWith("PG")
+        || variable.startsWith("WATCHDOG_")
+        || variable.equals("NOTIFY_SOCKET");
+  }
+
+  /** Returns the path of a program. */
+  public static Optional<Path> find(String name) {
+    String path = System.getenv("PATH");
+    // Some users' PATH lacks the directories of the administration programs.
+    String everywhere = (path == null ? "" : path) + ":/usr/sbin:/sbin:/usr/bin:/bin";
+    for (String folder : everywhere.split(":", -1)) {
+      Path program = Path.of(folder).resolve(name);
+      if (!folder.isEmpty() && Files.isExecutable(program)) {
+        return Optional.of(program);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Adds environment variables. */
+  public ProgramRunner with(Map<String, String> variables) {
+    builder.environment().putAll(variables);
+    return this;
+  }
+
+  /** Replaces all environment variables. */
+  public ProgramRunner withOnly(Map<String, String> variables) {
+    builder.environment().clear();
+    return with(variables);
+  }
+
+  /** Asks for English output, for a caller that parses it. */
+  public ProgramRunner inEnglish() {
+    return with(Map.of("LC_ALL", "C"));
+  }
+
+  /** Leaves the caller's working directory, which another user may not be allowed to enter. */
+  public ProgramRunner inRootDirectory() {
+    builder.directory(new File("/"));
+    return this;
+  }
+
+  /** Passes on each line of output while the program runs, from another thread. */
+  public ProgramRunner onLine(Consumer<String> listener) {
+    onLine = listener;
+    return this;
+  }
+
+  /** Starts the program. The caller writes its input, reads its output, and ends it. */
+  public Process start() throws IOException {
+    return builder.start();
+  }
+
+  /** Starts a program that may outlive this process, and appends its output to a file. */
+  public Process start(Path outputFile) throws IOException {
+    return builder
+        .redirectInput(new File("/dev/null"))
+        .redirectOutput(ProcessBuilder.Redirect.appendTo(outputFile.toFile()))
+        .start();
+  }
+
+  /** Runs a command with a short input in the root directory. One that cannot start has failed. */
+  public static Ended run(List<String> command, String input, Duration limit) {
+    ProgramRunner program = new ProgramRunner(command).inRootDirectory();
+    program.input = input;
+    try {
+      return program.run(Deadline.in(limit));
+    } catch (IOException e) {
+      return Ended.unfinished(e.toString());
+    }
+  }
+
+  /** Runs the program to its end. Kills it when the deadline passes. */
+  public Ended run(Deadline deadline) throws IOException {
+    return runUntil(line -> false, deadline);
+  }
+
+  /**
+   * Runs the program to its end, or kills it once a line matches {@code enough}. Both count as
+   * success.
+   */
+  public Ended runUntil(Predicate<String> enough, Deadline deadline) throws IOException {
+    Process process = start();
+    try {
+      Thread reader = new Thread(() -> read(process, enough), name() + "-output");
+      reader.setDaemon(true);
+      reader.start();
+      writeInput(process);
+      while (!process.waitFor(
+          deadline.orIn(INTERVAL).remaining().toNanos(), TimeUnit.NANOSECONDS)) {
+        if (deadline.hasPassed()) {
+          return Ended.unfinished(
+              name() + (deadline.isGivenUp() ? " was cancelled" : " did not end in time"));
+        }
+      }
+      reader.join(FOR_LAST_OUTPUT.toMillis());
+      return result(saidEnough || process.exitValue() == 0);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return Ended.unfinished(name() + " was interrupted");
+    } finally {
+      kill(process);
+    }
+  }
+
+  /** Also kills its children: {@code pg_basebackup} receives WAL in one, which would go on. */
+  private static void kill(Process process) {
+    List<ProcessHandle> children = process.isAlive() ? process.descendants().toList() : List.of();
+    process.destroyForcibly();
+    children.forEach(ProcessHandle::destroyForcibly);
+  }
+
+  private void writeInput(Process process) {
+    try (Writer writer = process.outputWriter(UTF_8)) {
+      writer.write(input);
+    } catch (IOException e) {
+      // The program ended without reading its input; its output says why.
+    }
+  }
+
+  private void read(Process process, Predicate<String> enough) {
+    try (BufferedReader lines = process.inputReader(UTF_8)) {
+      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+        onLine.accept(line);
+        keep(line);
+        if (enough.test(line)) {
+          saidEnough = true;
+          kill(process);
+          return;
+        }
+      }
+    } catch (IOException e) {
+      keep(e.toString());
+    }
+  }
+
+  private synchronized void keep(String line) {
+    output.append(line).append('\n');
+    if (output.length() > 2 * LONGEST_OUTPUT) {
+      output.delete(0, output.length() - LONGEST_OUTPUT);
+    }
+  }
+
+  private synchronized Ended result(boolean isGood) {
+    String text = output.toString();
+    if (isGood) {
+      return new Ended(Optional.empty(), text);
+    }
+    List<String> lines = text.lines().toList();
+    List<String> last = lines.subList(Math.max(0, lines.size() - LINES_IN_MESSAGE), lines.size());
+    return new Ended(Optional.of(name() + " failed: " + String.join(" / ", last)), text);
+  }
+
+  private String name() {
+    return new File(builder.command().get(0)).getName();
+  }
+}

@@ -1,0 +1,5 @@
+/** Files, child processes and clocks, for all modules. Applications should not use this package. */
+@NullMarked
+package dev.primacy.os;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,92 @@
+package dev.primacy.tls;
+
+import dev.primacy.os.DurableFiles;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+
+/** Makes certificates for the tests of modules that cannot reach the real CA in {@code cli}. */
+public record TestCa(Path directory, String domain) {
+
+  static final String FILE = "ca.pem";
+  private static final X500Principal NAME = new X500Principal("CN=Test CA");
+
+  /** Creates a CA, and adds it to the roots of the directory. */
+  public static TestCa create(Path directory) throws IOException {
+    TestCa ca = open(Files.createDirectories(directory));
+    String root =
+        ca.write(
+            FILE,
+            Extension.create(Extension.basicConstraints, true, new BasicConstraints(true)),
+            0,
+            3650);
+    Files.writeString(
+        directory.resolve(TlsFiles.ROOTS),
+        root,
+        StandardOpenOption.CREATE,
+        StandardOpenOption.APPEND);
+    return ca;
+  }
+
+  static TestCa open(Path directory) {
+    return new TestCa(directory, "local");
+  }
+
+  public Path issue(CertificateHolder holder, int days) throws IOException {
+    return issue(holder, 0, days);
+  }
+
+  Path issue(CertificateHolder holder, int daysAgo, int days) throws IOException {
+    GeneralName uri = new GeneralName(GeneralName.uniformResourceIdentifier, holder.uri(domain));
+    write(
+        holder.file(),
+        Extension.create(Extension.subjectAlternativeName, false, new GeneralNames(uri)),
+        daysAgo,
+        days);
+    return directory.resolve(holder.file());
+  }
+
+  /** Writes a new key with its certificate, and returns the certificate. */
+  @SuppressWarnings("JavaUtilDate") // Bouncy Castle takes no Instant
+  private String write(String file, Extension extension, int daysAgo, int days) throws IOException {
+    Instant from = Instant.now().minus(Duration.ofDays(daysAgo).plusHours(1));
+    Date until = Date.from(from.plus(Duration.ofDays(days)));
+    boolean isRoot = file.equals(FILE);
+    X500Principal subject = isRoot ? NAME : new X500Principal("CN=" + file);
+    try {
+      KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+      generator.initialize(256);
+      KeyPair keys = generator.generateKeyPair();
+      PrivateKey signer =
+          isRoot ? keys.getPrivate() : PemFile.read(directory.resolve(FILE)).key("EC");
+      var signed =
+          new JcaX509v3CertificateBuilder(
+                  NAME, BigInteger.ONE, Date.from(from), until, subject, keys.getPublic())
+              .addExtension(extension)
+              .build(new JcaContentSignerBuilder("SHA256withECDSA").build(signer));
+      String certificate = PemFile.write(new JcaX509CertificateConverter().getCertificate(signed));
+      DurableFiles.write(directory.resolve(file), PemFile.write(keys.getPrivate()) + certificate);
+      return certificate;
+    } catch (GeneralSecurityException | OperatorCreationException e) {
+      throw new IOException(e);
+    }
+  }
+}

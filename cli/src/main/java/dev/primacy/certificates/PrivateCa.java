@@ -1,0 +1,191 @@
+package dev.primacy.certificates;
+
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.WallClock;
+import dev.primacy.tls.CertificateHolder;
+import dev.primacy.tls.PemFile;
+import dev.primacy.tls.TlsFiles;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.security.spec.ECGenParameterSpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.List;
+import java.util.regex.Pattern;
+import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.IPAddress;
+
+/**
+ * A certificate authority for those who have none. Its private key is the file {@code ca.pem},
+ * which belongs on no host of a cluster.
+ *
+ * <p>Bouncy Castle encodes the certificates; the JDK makes keys and signatures. The launcher puts
+ * Bouncy Castle on the class path only for the commands that use this class.
+ */
+public final class PrivateCa {
+
+  /** The file with the private key and the certificate of the CA. */
+  public static final String FILE = "ca.pem";
+
+  private static final int CA_DAYS = 3650;
+  private static final X500Principal CA_NAME = new X500Principal("CN=Primacy CA");
+  private static final Duration CLOCK_SKEW = Duration.ofHours(1);
+  private static final String DOMAIN = "local";
+  private static final int SERIAL_BITS = 128;
+  private static final Pattern DNS_NAME =
+      Pattern.compile("(?![0-9.]+$)[\\p{Alnum}*][\\p{Alnum}-]*(\\.\\p{Alnum}[\\p{Alnum}-]*)*");
+
+  private final Path directory;
+
+  private PrivateCa(Path directory) {
+    this.directory = directory;
+  }
+
+  /**
+   * Creates the CA. If the directory already trusts other roots, they stay trusted, so that a CA
+   * can be replaced while everything runs.
+   */
+  public static PrivateCa create(Path directory) throws IOException {
+    Files.createDirectories(directory);
+    if (Files.exists(directory.resolve(FILE))) {
+      throw new IOException(
+          directory.resolve(FILE) + " exists already; to replace this CA, move the file away");
+    }
+    try {
+      KeyPair keys = newKeys();
+      X509v3CertificateBuilder draft =
+          draft(CA_NAME, CA_NAME, keys, WallClock.now().minus(CLOCK_SKEW), CA_DAYS)
+              .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
+              .addExtension(
+                  Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+      String certificate = sign(draft, keys.getPrivate());
+      DurableFiles.write(directory.resolve(FILE), PemFile.write(keys.getPrivate()) + certificate);
+      Files.writeString(
+          directory.resolve(TlsFiles.ROOTS),
+          certificate,
+          StandardOpenOption.CREATE,
+          StandardOpenOption.APPEND);
+      return new PrivateCa(directory);
+    } catch (GeneralSecurityException | OperatorCreationException e) {
+      throw failure(e);
+    }
+  }
+
+  /** Opens the CA of a directory. */
+  public static PrivateCa open(Path directory) throws IOException {
+    if (Files.notExists(directory.resolve(FILE))) {
+      throw new IOException(
+          directory.resolve(FILE)
+              + " does not exist; to create a CA there: primacy cert create-ca");
+    }
+    return new PrivateCa(directory);
+  }
+
+  /**
+   * Issues a certificate, and writes it into the directory. A certificate that is there already is
+   * replaced.
+   *
+   * @param hosts the DNS names and IP addresses for which programs such as {@code curl} accept it;
+   *     Primacy itself needs none
+   */
+  public Path issue(CertificateHolder holder, List<String> hosts, int days) throws IOException {
+    return issue(holder, hosts, WallClock.now().minus(CLOCK_SKEW), days);
+  }
+
+  /** Issues a certificate that begins at another time. */
+  public Path issue(CertificateHolder holder, List<String> hosts, Instant from, int days)
+      throws IOException {
+    PemFile ca = PemFile.read(directory.resolve(FILE));
+    X509Certificate issuer = ca.certificates().getFirst();
+    X500Principal subject = new X500Principal("CN=" + holder.file().replace(".pem", ""));
+    try {
+      KeyPair keys = newKeys();
+      X509v3CertificateBuilder draft =
+          draft(issuer.getSubjectX500Principal(), subject, keys, from, days)
+              .addExtension(Extension.subjectAlternativeName, false, names(holder, hosts))
+              .addExtension(Extension.authorityKeyIdentifier, false, keyIdentifier(issuer));
+      String certificate = sign(draft, ca.key(issuer.getPublicKey().getAlgorithm()));
+      Path file = directory.resolve(holder.file());
+      DurableFiles.write(file, PemFile.write(keys.getPrivate()) + certificate);
+      return file;
+    } catch (GeneralSecurityException | OperatorCreationException | IllegalArgumentException e) {
+      throw failure(e);
+    }
+  }
+
+  private static GeneralNames names(CertificateHolder holder, List<String> hosts)
+      throws IOException {
+    List<GeneralName> names = new ArrayList<>();
+    names.add(new GeneralName(GeneralName.uniformResourceIdentifier, holder.uri(DOMAIN)));
+    for (String host : hosts) {
+      boolean isAddress = IPAddress.isValid(host);
+      if (!isAddress && !DNS_NAME.matcher(host).matches()) {
+        throw new IOException("'" + host + "' is no DNS name or IP address; correct --host");
+      }
+      names.add(new GeneralName(isAddress ? GeneralName.iPAddress : GeneralName.dNSName, host));
+    }
+    return new GeneralNames(names.toArray(GeneralName[]::new));
+  }
+
+  /** While a CA is replaced, two roots have the same name. Peers tell them apart by this value. */
+  private static AuthorityKeyIdentifier keyIdentifier(X509Certificate issuer)
+      throws GeneralSecurityException {
+    return new AuthorityKeyIdentifier(
+        new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(issuer).getKeyIdentifierOctets());
+  }
+
+  private static KeyPair newKeys() throws GeneralSecurityException {
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+    generator.initialize(new ECGenParameterSpec("secp256r1")); // every TLS library has this curve
+    return generator.generateKeyPair();
+  }
+
+  @SuppressWarnings("JavaUtilDate") // Bouncy Castle takes no Instant
+  private static X509v3CertificateBuilder draft(
+      X500Principal issuer, X500Principal subject, KeyPair keys, Instant from, int days)
+      throws IOException, GeneralSecurityException {
+    BigInteger serial = new BigInteger(SERIAL_BITS, new SecureRandom());
+    Date until = Date.from(from.plus(Duration.ofDays(days)));
+    return new JcaX509v3CertificateBuilder(
+            issuer, serial, Date.from(from), until, subject, keys.getPublic())
+        .addExtension(
+            Extension.subjectKeyIdentifier,
+            false,
+            new JcaX509ExtensionUtils().createSubjectKeyIdentifier(keys.getPublic()));
+  }
+
+  /** Returns the signed certificate in PEM format. */
+  private static String sign(X509v3CertificateBuilder draft, PrivateKey key)
+      throws GeneralSecurityException, OperatorCreationException {
+    String algorithm = key.getAlgorithm().equals("RSA") ? "SHA384withRSA" : "SHA384withECDSA";
+    var signed = draft.build(new JcaContentSignerBuilder(algorithm).build(key));
+    return PemFile.write(new JcaX509CertificateConverter().getCertificate(signed));
+  }
+
+  private static IOException failure(Exception cause) {
+    return new IOException("the certificate could not be made: " + cause.getMessage(), cause);
+  }
+}

@@ -1,0 +1,23 @@
+package dev.primacy.chaos;
+
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.ProgramRunner;
+import java.time.Duration;
+import java.util.List;
+
+/** A command without which a benchmark or a test cannot go on. */
+final class SetupCommand {
+
+  private static final Duration LIMIT = Duration.ofSeconds(10);
+
+  private SetupCommand() {}
+
+  static void require(List<String> command, String input) {
+    ProgramRunner.Ended ended = ProgramRunner.run(command, input, LIMIT);
+    if (!ended.isGood()) {
+      throw new CommandFailure(
+          Exit.FAILED, "'%s' failed: %s".formatted(String.join(" ", command), ended.lastLine()));
+    }
+  }
+}
