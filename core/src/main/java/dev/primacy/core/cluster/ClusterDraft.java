@@ -243,6 +243,10 @@ final class ClusterDraft {
     replaceLastRecord(history.getLast().chosen(choice, losses));
   }
 
+  /**
+   * Forgets all earlier epochs. Their primaries are fenced, and their acknowledged commits precede
+   * the epoch marker in the WAL. So evidence for this epoch is now evidence for them too.
+   */
   void confirm(Confirm c, long atMillis) {
     Reign reign = reigns.getLast().withLineage(c.lineage());
     reigns.clear();
@@ -295,6 +299,10 @@ final class ClusterDraft {
     crashes = 0;
   }
 
+  /**
+   * Gives a number above all earlier ones. So one comparison tells whether a grant is from before
+   * or after the node's data were replaced (see {@link SyncStandbyGrant}).
+   */
   private SyncStandbyGrant grant(NodeId id) {
     lastGrant += safeguards.isOn(UNIQUE_GRANTS) ? 1 : 0;
     SyncStandbyGrant grant = new SyncStandbyGrant(id, lastGrant);

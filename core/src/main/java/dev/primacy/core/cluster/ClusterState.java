@@ -152,7 +152,14 @@ public record ClusterState(
     return draft.build();
   }
 
-  /** Returns the state after {@code command}, or this state if the command no longer fits it. */
+  /**
+   * Returns the state after {@code command}, or this state if the command no longer fits it.
+   *
+   * <p>A command carries the revision that its proposer saw, as {@code basis}, and applies to no
+   * other. The evidence for a command was checked against that revision only. Otherwise a delayed
+   * order to rebuild a standby could take effect in a later epoch, and destroy data that were never
+   * examined.
+   */
   public ClusterState apply(ReplicatedCommand command, long basis, long index, long atMillis) {
     return apply(command, basis, index, atMillis, Safeguards.ALL);
   }
@@ -318,6 +325,10 @@ public record ClusterState(
         .allMatch(a -> nodes.grantOf(a.node()).filter(a::equals).isPresent());
   }
 
+  /**
+   * An epoch has one choice (I1). The chosen node may be promoted as soon as the choice is logged,
+   * and agents can be bound against it only by a higher epoch. So another choice needs a new BEGIN.
+   */
   private boolean mayChoose(Choose c, Safeguards safeguards) {
     return c.epoch().equals(epoch)
         && (operation instanceof ChoosingPrimary

@@ -9,6 +9,33 @@ import java.util.List;
  * The durability rule: which standbys are synchronous, and how many of them must flush a commit
  * before it is acknowledged.
  *
+ * <p>Every failover rests on one inequality. Let the rule name N standbys, of which W must flush
+ * each commit. If a failover detaches R of them from the primary, and {@code R + W > N}, then:
+ *
+ * <ul>
+ *   <li>The primary is fenced. It keeps at most N - R standbys, which is less than W. So it can
+ *       acknowledge nothing that all detached standbys lack, even if it never learns of the
+ *       failover.
+ *   <li>No acknowledged commit is missing. The W standbys that flushed it and the R that are
+ *       detached cannot all be different. And each standby holds a prefix of the same WAL, so the
+ *       detached one with the most WAL holds all that the others hold.
+ * </ul>
+ *
+ * <p>For example, with N = 3:
+ *
+ * <pre>
+ * standby       b    c    d
+ * flushed to   90   70   50
+ *
+ * <p>W = 1: acknowledged up to 90, R = 3. Only b has it all, and any absent standby could be b.
+ * W = 2: acknowledged up to 70, R = 2. Each pair includes b or c.
+ * W = 3: acknowledged up to 50, R = 1. Any standby will do.
+ * </pre>
+ *
+ * <p>The argument needs standbys that still hold what they flushed ({@link SyncStandbyGrant}), and
+ * that follow the same history ({@link MaxWalEndToFollow}). It needs no clock. With W = 0, no R is
+ * large enough, and a failover needs other evidence.
+ *
  * @param syncStandbys in order of node, each node at most once
  * @param required W; 0 means asynchronous commits, which only an explicit policy allows
  */
@@ -38,7 +65,10 @@ public record DurabilityRule(List<SyncStandbyGrant> syncStandbys, int required) 
     return new DurabilityRule(List.copyOf(acknowledgers), required);
   }
 
-  /** How many synchronous standbys must be detached so that fewer than W are left: |A| - W + 1. */
+  /**
+   * How many synchronous standbys a failover must detach: the least R with {@code R + W > N}. This
+   * is 0 if the rule names fewer than W, because then it acknowledges nothing.
+   */
   public int candidatesNeeded() {
     return Math.max(0, syncStandbys.size() - required + 1);
   }

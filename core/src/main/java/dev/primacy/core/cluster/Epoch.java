@@ -1,8 +1,13 @@
 package dev.primacy.core.cluster;
 
 /**
- * The number of a primary's reign, which serves as the fencing token. The Raft log assigns it, and
- * it only grows.
+ * The number of an attempt to have one primary, which serves as the fencing token. The Raft log
+ * assigns it, and it only grows.
+ *
+ * <p>It plays the part of a ballot number in Paxos. BEGIN takes a new epoch. Each agent promises on
+ * disk to obey no order of an older one, detaches its standby, and only then reports its WAL
+ * position. So a late order cannot attach that standby to the old primary again, and the reported
+ * position is still true when CHOOSE relies on it.
  */
 public record Epoch(long number) implements Comparable<Epoch> {
 

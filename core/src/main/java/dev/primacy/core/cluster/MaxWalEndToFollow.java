@@ -12,8 +12,14 @@ import java.util.Optional;
 public record MaxWalEndToFollow(Lineage lineage, Optional<Lsn> limit) {
 
   /**
-   * Whether a node whose WAL ends at {@code end} may follow. Without this check, a standby could
-   * acknowledge WAL that it never received (I16).
+   * Whether a node whose WAL ends at {@code end} may follow: its WAL must be a prefix of the
+   * primary's (I16). PostgreSQL compares acknowledgements by LSN alone. Without this check:
+   *
+   * <ol>
+   *   <li>The new primary's timeline branches off at 70. Node c holds the old timeline up to 90.
+   *   <li>Node c connects under its grant, and reports 90 as flushed.
+   *   <li>The primary acknowledges its own commits from 70 to 90, which no standby has received.
+   * </ol>
    */
   public boolean includes(Position end) {
     return lineage.contains(end)

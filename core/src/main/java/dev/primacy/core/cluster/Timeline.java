@@ -29,6 +29,11 @@ public record Timeline(int number, long id) implements Comparable<Timeline> {
    * The timeline that a promotion in {@code epoch} begins. An epoch has at most one promotion, so
    * no two promotions by Primacy take the same number (I15).
    *
+   * <p>PostgreSQL by itself takes the next number that the server does not know. Suppose b is
+   * promoted from timeline 1 and fails unseen, and then c is promoted. Both would write different
+   * WAL as timeline 2, and their positions would look comparable. With the epoch as number, the
+   * later choice always has the higher timeline.
+   *
    * @param decision the log index of the choice, which is unique
    */
   public static Timeline of(Epoch epoch, long decision) {

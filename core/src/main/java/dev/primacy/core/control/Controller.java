@@ -296,6 +296,8 @@ public final class Controller {
 
   private Order order(OrderStamp stamp, NodeId node, Goal goal, MonoTime now) {
     Optional<ReportsToConfirmedLeader.Heard> known = proof.of(node);
+    // A lease answers only a request from before the last proof of leadership. Otherwise a deposed
+    // leader could go on renewing it, while the new leader takes it for expired.
     Optional<ReportsToConfirmedLeader.Heard> asking =
         safeguards.isOn(LEASE_NEEDS_PROVEN_LEADER)
             ? known

@@ -16,6 +16,18 @@ import java.util.TreeMap;
 /**
  * Grants leases to primaries that acknowledge commits alone, and knows when each lease has expired
  * by this leader's clock. That includes leases that an earlier leader may have granted.
+ *
+ * <p>The agent counts a lease from before it asked, and the leader from after that request arrived.
+ * So the agent's lease ends first, however long the messages take:
+ *
+ * <pre>
+ * agent    asks |------ length ------| stops the server
+ * leader       answers |------ length ------|- margin -| may choose a successor
+ * </pre>
+ *
+ * <p>The clocks need not agree on the time. The margin must cover the difference of their rates,
+ * and the time to stop the server. An agent that is dead or frozen stops nothing, so this fence is
+ * weaker than a quorum, and counts only if the policy accepts it.
  */
 final class Leases {
 
@@ -82,6 +94,10 @@ final class Leases {
   /**
    * Returns when the lease of each possible primary has certainly expired; empty if this manager is
    * not the leader.
+   *
+   * <p>Leases are not in the log, so a new leader does not know those of earlier leaders. But each
+   * of them was asked for before its leader last committed an entry, which a majority accepted
+   * before it elected this one. So it is safe to count from the start of this leadership.
    */
   SortedMap<NodeId, MonoTime> ends(ClusterState state) {
     SortedMap<NodeId, MonoTime> ends = new TreeMap<>();

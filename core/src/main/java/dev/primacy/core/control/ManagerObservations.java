@@ -82,6 +82,11 @@ final class ManagerObservations {
     managers = present;
   }
 
+  /**
+   * Takes a report, and compares it with the node's {@link NodeHighWaterMark}. If a whole host is
+   * restored from an image, its state file and data still match each other. Its agent then claims
+   * to hold all that it acknowledged, and only the managers can know better.
+   */
   void reported(AgentReport report, ClusterState state, MonoTime now) {
     NodeObservations sight = sights.getOrDefault(report.node(), NodeObservations.NOTHING);
     if (state.primary().filter(report.node()::equals).isPresent()) {

@@ -30,11 +30,22 @@ import java.util.Optional;
 
 /**
  * Checks whether there is enough evidence that one of the failover candidates can safely be
- * promoted.
+ * promoted. It asks two questions about the last confirmed epoch, and about each choice since:
  *
- * <p>There are two separate questions. Can any earlier primary still acknowledge commits? Do the
- * candidates together hold every acknowledged commit? Evidence for the first never replaces
- * evidence for the second (protocol: What a promotion needs).
+ * <ul>
+ *   <li>{@linkplain #fences Fence}: is its primary unable to acknowledge any further commit?
+ *   <li>{@linkplain #completeness() Completeness}: does a candidate hold every commit that it has
+ *       acknowledged?
+ * </ul>
+ *
+ * <p>The fence keeps the set of acknowledged commits from growing, and completeness finds that set
+ * among the candidates. So the candidate with the most WAL has them all (I4, I5). Usually one
+ * quorum of detached standbys answers both questions: see {@link
+ * dev.primacy.core.cluster.DurabilityRule}.
+ *
+ * <p>Neither answer replaces the other. Take primary a with the rule 1 of (b, c), where c cannot be
+ * reached. If a is known to be down, it is fenced, but its last commit may be on c alone. If b has
+ * all that a has written so far, it is complete, but a running a can commit more with c.
  */
 final class CandidateProof {
 
@@ -63,7 +74,12 @@ final class CandidateProof {
     this.statement = OperatorEvidence.in(view);
   }
 
-  /** Returns the fencing evidence against every earlier primary; empty if any is missing. */
+  /**
+   * Returns the fencing evidence against every earlier primary; empty if any is missing.
+   *
+   * <p>A node that was chosen but never confirmed needs a fence too: it may have been promoted
+   * unseen. A fence stays valid for all later epochs, because agents never take back a promise.
+   */
   Optional<List<FencingEvidence>> fences(Optional<NodeId> reinstated) {
     List<FencingEvidence> fences = new ArrayList<>();
     for (Reign reign : reigns) {
@@ -79,6 +95,14 @@ final class CandidateProof {
   /**
    * Returns the evidence of completeness for every epoch and each of its durability rules; empty if
    * any is missing.
+   *
+   * <p>The last epoch alone is not enough:
+   *
+   * <ol>
+   *   <li>In epoch 1, only b flushes a commit of a. Then a fails.
+   *   <li>Epoch 2 chooses b, with the rule 1 of (c). Then b fails before c has caught up.
+   *   <li>In epoch 3, c is a full quorum for epoch 2, but it lacks the commit of epoch 1.
+   * </ol>
    */
   Optional<List<Completeness>> completeness() {
     List<Completeness> proofs = new ArrayList<>();
@@ -126,6 +150,9 @@ final class CandidateProof {
    * Whether the node's lease has expired, so that its agent must have stopped the server. Only that
    * agent knows whether it did. So the policy must allow leases, and the expiry does not count if
    * another observer has just reached the server.
+   *
+   * <p>With W = 0, detaching standbys takes nothing from the primary. Until its lease expires, it
+   * may acknowledge commits that a successor would never receive.
    */
   private boolean isLeaseOver(NodeId node) {
     if (view.state().policy().lease().isEmpty()) {
@@ -219,8 +246,9 @@ final class CandidateProof {
   record Gap(Reign reign, LoggedDurabilityRule rule, List<NodeId> vouching) {}
 
   /**
-   * Looks for evidence in later reigns. The node chosen for a later reign held every commit of this
-   * one. So does each candidate that holds the WAL which that CHOOSE recorded.
+   * Looks for evidence in later epochs. The node chosen for a later epoch held every commit of this
+   * one. WAL has no gaps, so the same is true of each candidate that has reached the position of
+   * that promotion, its timeline, or its epoch marker.
    */
   private Optional<Completeness> later(Reign reign) {
     for (Reign later : reigns) {
@@ -277,10 +305,18 @@ final class CandidateProof {
             .map(r -> new Completeness.FinalPosition(reign.epoch(), r.node(), position)));
   }
 
+  /**
+   * A primary flushes each commit before it acknowledges it, so its own WAL is complete. That is no
+   * longer true once its data were rewound, cloned or restored.
+   */
   private boolean hasItsData(AgentMemory primary, Reign reign) {
     return primary.vouchesFor(reign.grant()) || safeguards.isOff(PRIMARY_DATA_INTACT);
   }
 
+  /**
+   * Looks for R standbys of the rule, with {@code R + W > N}, that still hold what they
+   * acknowledged. A detached standby whose data were replaced counts for the fence, but not here.
+   */
   private Optional<Completeness> vouched(Reign reign, LoggedDurabilityRule logged) {
     FencingEvidence.Count count =
         new FencingEvidence.Count(
@@ -297,6 +333,14 @@ final class CandidateProof {
         .toList();
   }
 
+  /**
+   * Looks for evidence under a rule with W = 0, where the policy accepts a limited loss (I6).
+   *
+   * <p>The limit applies only to commits made under that rule. Suppose commits up to 90 were
+   * synchronous, then W fell to 0, and the primary failed at 100. A candidate at 80 is within a
+   * limit of 50, but lacks commits that were promised to survive. So it must also hold the floor,
+   * 90.
+   */
   private Optional<Completeness> floor(Reign reign, LoggedDurabilityRule logged) {
     long bound = view.state().policy().lossBoundBytes();
     if (!reign.equals(reigns.getLast()) || view.unseenBytes().isEmpty()) {
@@ -331,6 +375,11 @@ final class CandidateProof {
     };
   }
 
+  /**
+   * Whether the candidate still holds all that was acknowledged under the grant. A grant that it
+   * never used counts too: it acknowledged nothing under it. Otherwise a primary that fails before
+   * its standbys have attached could not be replaced.
+   */
   private boolean vouches(FailoverCandidate candidate, SyncStandbyGrant grant) {
     boolean taken = grant.number() <= candidate.memory().token();
     return (candidate.memory().vouchesFor(grant.number()) || safeguards.isOff(STANDBY_DATA_INTACT))
@@ -360,6 +409,11 @@ final class CandidateProof {
     return furthest == null || !isBegun() || candidate.lineage().holds(candidate.end(), furthest);
   }
 
+  /**
+   * Returns every rule by which the primary may have acknowledged a commit. It may have loaded a
+   * pending rule without any manager knowing. If 1 of (b) is active and 1 of (b, c) is pending, a
+   * commit may be on c alone, so b is not enough.
+   */
   private List<LoggedDurabilityRule> inEffect(Reign reign) {
     // The marker is written after the reign's rule has replaced those of earlier reigns.
     boolean marked = recruits.stream().anyMatch(r -> r.marker().equals(reign.epoch()));

@@ -25,11 +25,19 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Adapts the durability rule when synchronous standbys come and go. The rule says which standbys
- * can acknowledge a commit, and how many must.
+ * Adapts the durability rule when synchronous standbys come and go.
  *
- * <p>A change goes to the log first, then to the server, and then must pass the barrier (protocol:
- * Durability rules, order of change).
+ * <p>The Raft log and the primary cannot change at the same moment. So, as in Raft's joint
+ * consensus, a failover must satisfy both the old and the new rule while a change is under way:
+ *
+ * <ol>
+ *   <li>The new rule is logged as pending. So the primary never uses a rule that a failover would
+ *       overlook.
+ *   <li>The primary loads it, and then reads its flush position: the barrier. Every commit that an
+ *       older rule acknowledged lies at or before the barrier.
+ *   <li>W standbys of the new rule flush the barrier. Now the old commits satisfy the new rule too.
+ *   <li>The new rule is logged as active, and the older ones are dropped.
+ * </ol>
  */
 final class DurabilityRuleUpdater {
 
@@ -78,6 +86,18 @@ final class DurabilityRuleUpdater {
     return reign.rules().size() < MOST_IN_QUESTION || primary.hasLoaded(newest.number());
   }
 
+  /**
+   * Activates a loaded rule once W of its standbys have flushed the barrier. Without that wait:
+   *
+   * <ol>
+   *   <li>Under 1 of (b, c), b flushes a commit at 90, while c is at 70.
+   *   <li>Node b fails, and 1 of (c) becomes active at once.
+   *   <li>The primary fails. Node c is a full quorum, and is promoted without the commit.
+   * </ol>
+   *
+   * <p>A rule with W = 0 has no standby to wait for. Its barrier is logged as a floor, which a
+   * candidate must hold.
+   */
   private Decision activate(LoggedDurabilityRule pending) {
     Optional<ObservedServer.Loaded> loaded =
         primary.loaded().filter(l -> l.rule() == pending.number());

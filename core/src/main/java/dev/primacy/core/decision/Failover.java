@@ -194,6 +194,14 @@ final class Failover {
     };
   }
 
+  /**
+   * Confirms the new primary once its epoch marker is acknowledged, or gives it up.
+   *
+   * <p>A finished promotion is not enough. The chosen node may hold commits that were never
+   * acknowledged, and that no other standby has. Clients would read these rows, and the next
+   * failover could drop them. The marker follows them in the WAL. Once W standbys have flushed it,
+   * all that precedes it is as durable as any acknowledged commit (I14).
+   */
   private static Decision promoteAndConfirm(ClusterView view) {
     Reign reign = view.state().reigns().getLast();
     Optional<ObservedServer.Primary> primary = view.runningPrimary();

@@ -38,7 +38,13 @@ record FailoverCandidate(
     boolean fsync,
     boolean runningPrimary) {
 
-  /** Returns the nodes that have detached and promised the new epoch under this BEGIN. */
+  /**
+   * Returns the nodes that have detached and promised the new epoch under this BEGIN.
+   *
+   * <p>A position that was read earlier is only a lower bound. Under 1 of (b, c), suppose b reports
+   * 80 and c reports 70 while they still stream. Node c then flushes and acknowledges a commit at
+   * 90, and b is chosen without it.
+   */
   static List<FailoverCandidate> of(ClusterView view, ChoosingPrimary begun) {
     List<FailoverCandidate> candidates = new ArrayList<>();
     for (NodeId node : view.state().nodes().ids()) {

@@ -32,6 +32,9 @@ record OperatorEvidence(ClusterView view, Optional<ForcedFailover> order) {
   /**
    * Returns the operator's statement that the primary is down, as evidence. Empty if the primary is
    * seen to be alive.
+   *
+   * <p>Accepting a loss is not such a statement. A primary that is only cut off may go on
+   * acknowledging commits beside its successor, without any limit.
    */
   Optional<FencingEvidence> fence(Reign reign) {
     return order
@@ -65,6 +68,7 @@ record OperatorEvidence(ClusterView view, Optional<ForcedFailover> order) {
       ForcedFailover given,
       ForcedFailover.Accepted accepted,
       FailoverCandidate candidate) {
+    // Measure again: the managers may have learned of more WAL since the operator saw the figure.
     MissingWal lacks = MissingWal.of(view, reign, candidate, accepted.seen());
     return lacks.atLeast() <= accepted.bytes() || view.safeguards().isOff(FORCE_RECHECKS_LOSS)
         ? Optional.of(

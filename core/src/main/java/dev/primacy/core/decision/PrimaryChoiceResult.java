@@ -45,9 +45,15 @@ record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason reason
   }
 
   /**
-   * Returns the reigns whose primary may be reinstated, newest first. A reign is left out if a
-   * higher timeline number has been assigned since. Its primary would continue to write beside a
-   * promoted node, and nodes with the higher number would outrank it.
+   * Returns the epochs whose primary may be reinstated, newest first. A reinstated primary keeps
+   * its timeline, and positions compare by timeline first. So no higher timeline number may have
+   * been assigned since. Otherwise:
+   *
+   * <ol>
+   *   <li>Node b is promoted to timeline 2, and fails before it is confirmed.
+   *   <li>Node a is reinstated, and acknowledges more commits on timeline 1.
+   *   <li>In the next failover, b is back. It outranks every node that holds these commits.
+   * </ol>
    */
   static List<Reign> reinstatable(ClusterView view) {
     List<Reign> reigns = view.state().reigns();
@@ -135,6 +141,8 @@ record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason reason
           Optional.empty(),
           accepted ? NoActionReason.LOSS_BEYOND_ACCEPTED : NoActionReason.CANDIDATES_INCOMPLETE);
     }
+    // The proof shows that some candidate holds each acknowledged commit, but not which one. Only
+    // the highest position is certain to include them all, so preferences can only break a tie.
     CandidateRanking ranking =
         CandidateRanking.of(
             view.state(),

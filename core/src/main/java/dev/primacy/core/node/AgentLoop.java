@@ -229,6 +229,11 @@ public final class AgentLoop {
     }
   }
 
+  /**
+   * Saves the memory, and pauses the loop until it is on disk. Otherwise the agent could report a
+   * promise, crash, and start without it. It could then attach its standby to a primary that the
+   * managers count as fenced.
+   */
   private void save(Saving next, MonoTime now, List<AgentAction> actions) {
     beBrisk(now);
     justAttached = false;
@@ -277,6 +282,11 @@ public final class AgentLoop {
     }
   }
 
+  /**
+   * Discards the facts from before a promise or an effect. A report pairs the memory with facts,
+   * and the managers take the facts for the newer of the two. With old facts, a standby that has
+   * just attached could be reported as detached, and count for a fence while it streams.
+   */
   private void lookAgain(LocalFacts before, MonoTime now, List<AgentAction> actions) {
     if (safeguards.isOn(OBSERVE_AFTER_CHANGE)) {
       lookSoon = true;

@@ -168,6 +168,10 @@ public final class NodeController {
             : Optional.empty();
   }
 
+  /**
+   * Whether missing data may still appear. Giving them up voids the node's grants, so a volume that
+   * is only mounted late would cost the evidence that a failover needs.
+   */
   private boolean isAwaitingData(MonoTime now) {
     return safeguards.isOn(WAIT_FOR_DATA_DIRECTORY)
         && missedSince.filter(since -> now.since(since).compareTo(dataPatience) < 0).isPresent();
@@ -287,6 +291,9 @@ public final class NodeController {
   /**
    * Whether the server must stop because it may acknowledge commits alone without a valid lease. If
    * the goal requires a lease, a missing one counts as expired.
+   *
+   * <p>The managers choose a successor after the lease, without hearing from this agent. Every
+   * commit that the server acknowledged from then on would be lost.
    */
   private boolean hasOutlivedLease(LocalFacts facts, MonoTime now) {
     boolean over =
@@ -353,10 +360,22 @@ public final class NodeController {
     return new Incarnation(agentLife, facts.incarnation());
   }
 
+  /**
+   * Whether a leader has proven its leadership since this agent and its server started. Stamps
+   * alone do not protect a host that was restored from an image: its state file lacks the later
+   * promises, and holds a goal that may be long obsolete.
+   */
   private boolean isProven(LocalFacts facts) {
     return safeguards.isOff(ORDER_NEEDS_PROVEN_LEADER) || proofs.covers(incarnation(facts));
   }
 
+  /**
+   * Returns the memory with the offered order accepted; empty if it is known or refused.
+   *
+   * <p>An order below the accepted one is refused: see {@link OrderStamp}. An agent that lost its
+   * state file has no stamp to compare with, and may have promised anything. So it first learns the
+   * current log index from a proven leader, and refuses every order up to that index.
+   */
   private Optional<AgentMemory> acceptOffer(LocalFacts facts) {
     if (offered.isEmpty()) {
       return Optional.empty();

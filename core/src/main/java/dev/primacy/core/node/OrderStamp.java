@@ -9,6 +9,18 @@ import java.util.Comparator;
  * term, and the log index on which the order is based. An agent refuses every order with a lower
  * stamp than the newest accepted one, even after a restart (I8, I12).
  *
+ * <p>Raft orders the decisions, but not the messages that carry them to agents. Without stamps:
+ *
+ * <ol>
+ *   <li>A leader orders b to follow a in epoch 1. The message is delayed.
+ *   <li>The next leader begins epoch 2, detaches b, and counts a as fenced.
+ *   <li>The old order arrives, and b acknowledges commits of a that the new primary never gets.
+ * </ol>
+ *
+ * <p>The parts compare in the order given. The generation comes first, because managers that lost
+ * their log begin with new terms. Within an epoch, the term puts a new leader above a deposed one,
+ * and the index orders the decisions of one leader.
+ *
  * @param index the log index, numbered by {@link RecoveryGeneration#numberOf}
  */
 public record OrderStamp(RecoveryGeneration generation, Epoch epoch, long term, long index)

@@ -51,6 +51,8 @@ final class PrimarySteps {
   }
 
   static NodeControllerResult lead(Goal.BePrimary goal, StepContext now) {
+    // An interrupted promotion may have sent WAL of the new timeline to a standby. A second one
+    // could write different WAL under the same number and ID (I15), so it needs a new epoch.
     boolean mayPromote =
         goal.origin() == Reign.Origin.PROMOTED
             && (now.memory().attempted().isBefore(goal.epoch())
@@ -83,8 +85,9 @@ final class PrimarySteps {
   }
 
   /**
-   * Loads the durability rule before it writes the epoch marker. A marker that was acknowledged
-   * under an older rule proves nothing.
+   * Loads the durability rule before it writes the epoch marker. CONFIRM drops all rules of earlier
+   * epochs, because the marker shows that W standbys of the new rule hold all earlier WAL. A marker
+   * that was acknowledged under an older rule does not show that.
    */
   private static NodeControllerResult serve(Goal.BePrimary goal, Primary primary, StepContext now) {
     boolean asLoaded =
@@ -127,6 +130,10 @@ final class PrimarySteps {
     };
   }
 
+  /**
+   * A rule with W = 0 acknowledges commits as soon as it is loaded. Without a lease, the managers
+   * may already count this primary as fenced.
+   */
   private static boolean lacksLease(Goal.BePrimary goal, StepContext now) {
     return goal.leased()
         && goal.rule().isAsync()
@@ -150,6 +157,8 @@ final class PrimarySteps {
     if (!standby.end().timeline().isBelow(goal.timeline())) {
       return new Rest(Why.PROMOTION_FAILED);
     }
+    // Completeness was proven for the position in CHOOSE. Data that were restored or damaged since
+    // may end before it, and lack acknowledged commits.
     if (now.safeguards().isOn(PROMOTE_NEEDS_CHOSEN_POSITION)
         && !standby.lineage().holds(standby.end(), goal.from())) {
       return new Rest(Why.BELOW_CHOICE);

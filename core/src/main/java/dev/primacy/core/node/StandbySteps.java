@@ -49,6 +49,8 @@ final class StandbySteps {
     if (!standby.settled()) {
       return new Rest(Why.REPLAYING);
     }
+    // A diverged standby would acknowledge commits that it never receives: see MaxWalEndToFollow.
+    // The agent checks this itself, because the data may have changed since its last report.
     if (now.safeguards().isOn(CHECK_HISTORY_BEFORE_ATTACH)
         && !goal.followLimit().includes(standby.end())) {
       return new Rest(Why.DIVERGED);
@@ -83,7 +85,11 @@ final class StandbySteps {
     };
   }
 
-  /** Replaces the node's data. The agent first saves that it no longer vouches for the old data. */
+  /**
+   * Replaces the node's data. The copy may hold less than the node has acknowledged, so the agent
+   * voids its grants. It saves that first: after a crash in between, the new data would otherwise
+   * pass for the old.
+   */
   static NodeControllerResult rebuild(Goal.Rebuild goal, StepContext now) {
     if (now.memory().rebuilt() >= goal.order()) {
       return detached(now);

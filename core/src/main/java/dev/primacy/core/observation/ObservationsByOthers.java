@@ -24,6 +24,11 @@ import java.util.stream.Stream;
  * Observations of a suspected node that do not come from its own agent. They are the managers'
  * probes, the messages that standbys received from it, and the results of the standbys' own
  * attempts to reach it.
+ *
+ * <p>Silence may be a fault of the observer's own network, but an answer can only come from a
+ * server that runs. So one answer to any manager or standby outweighs all silence (I17). A wrong
+ * verdict interrupts writes. It cannot lose a synchronous commit, because a failover needs its own
+ * evidence.
  */
 final class ObservationsByOthers {
 
@@ -87,6 +92,9 @@ final class ObservationsByOthers {
     return areMost(probes.stream().filter(p -> !p.answer().isSignOfLife()).count());
   }
 
+  /**
+   * Without a majority, one broken link between the leader and the primary would cause a failover.
+   */
   private boolean areMost(long some) {
     return some * 2 > managers || (some > 0 && safeguards.isOff(UNREACHABLE_NEEDS_MAJORITY));
   }

@@ -275,6 +275,7 @@ final class SimulatedManager {
                 () -> whenRunning(of, () -> take(new ControllerInput.ProposalEnded())));
       }
       case ControllerOutput.Send(NodeId node, var goal, var record) -> {
+        // A recovery relies on each agent knowing every decision that it has obeyed.
         boolean brings =
             world.scenario().safeguards().isOn(ORDER_CARRIES_RECORD) || world.dice().chance(0.3);
         Order order = brings ? goal.with(world.records().copyOf(record)) : goal;

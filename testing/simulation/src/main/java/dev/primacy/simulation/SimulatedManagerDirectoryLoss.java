@@ -59,6 +59,7 @@ final class SimulatedManagerDirectoryLoss {
   private void pledge() {
     List<ClusterRecoverySource> heard = testimonies();
     generation = RecoveryPlan.nextGeneration(heard, world.dice().between(0, 1000));
+    // Otherwise an order of the old managers could take effect after the records were collected.
     if (safeguards.isOn(RECOVERY_FENCES_OLD_MANAGERS)) {
       for (ClusterRecoverySource each : heard) {
         world
@@ -75,6 +76,7 @@ final class SimulatedManagerDirectoryLoss {
     Optional<RecoveryPlan> plan =
         RecoveryPlan.of(testimonies().stream().filter(this::isPledged).toList());
     List<NodeId> gone = plan.map(this::givenUp).orElse(List.of());
+    // A missing node may be the primary of an epoch that no other node knows: see RecoveryPlan.
     if (plan.isPresent() && safeguards.isOff(RECOVERY_WAITS_FOR_MISSING_NODES)) {
       world.recover(new RecoverCluster(plan.get().record(), generation, List.of()));
     } else if (plan.filter(p -> p.isPossible(gone)).isPresent()) {

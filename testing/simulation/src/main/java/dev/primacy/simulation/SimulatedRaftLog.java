@@ -133,8 +133,9 @@ final class SimulatedRaftLog {
   }
 
   /**
-   * Appends a change late. A change enters the log in a later term than it was decided in only
-   * through a leader that was elected again. The safeguard refuses it.
+   * Appends a change late. It enters the log in a later term than it was decided in only through a
+   * leader that was elected again. It is void then: a leader in between may have renewed a lease,
+   * which the revision does not show.
    */
   private void appendLate(InCluster change, boolean inItsTerm) {
     if (!lost && (inItsTerm || world.scenario().safeguards().isOff(COMMAND_BOUND_TO_TERM))) {

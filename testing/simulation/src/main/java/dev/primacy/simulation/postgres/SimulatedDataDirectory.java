@@ -104,6 +104,8 @@ final class SimulatedDataDirectory {
   /**
    * The timeline that a promotion would begin now: the next number without a history file. A
    * timeline that was begun by hand gets a random id.
+   *
+   * <p>Without IDs, its WAL would pass for that of the ordered timeline with the same number.
    */
   Timeline timelineAfterPromotion(Dice dice, Safeguards safeguards) {
     int number = newestTimeline() + 1;

@@ -98,12 +98,16 @@ final class SimulatedEffectSteps {
               if (host.instance() != null) {
                 return Outcome.DONE;
               }
+              // PostgreSQL follows the newest history file, and does not start if its WAL does not
+              // fit.
               if (host.safeguards().isOn(DELETE_STALE_HISTORY_FILES)) {
                 disk.histories.tailMap(disk.written.timeline().number(), false).clear();
                 disk.next = Optional.empty();
               }
               disk.upstream = Optional.empty();
               disk.archive = Optional.empty();
+              // As a primary, it would show commits that no standby has. The sentinel keeps it from
+              // acknowledging any if it is promoted by hand.
               if (host.safeguards().isOn(START_AS_STANDBY) || !disk.wasPrimary) {
                 disk.standbySignal = true;
                 disk.names =
@@ -251,6 +255,10 @@ final class SimulatedEffectSteps {
     return !instance.isRecovering() && instance.newestTimeline().equals(timeline);
   }
 
+  /**
+   * PostgreSQL takes the first number without a history file. {@link Timeline#of} says why that
+   * must be the epoch's.
+   */
   private void writeNeutralHistories(SimulatedDataDirectory disk, int wanted) {
     if (host.safeguards().isOff(TIMELINE_NUMBER_IS_EPOCH)) {
       return;
@@ -269,6 +277,7 @@ final class SimulatedEffectSteps {
     boolean replace =
         names.required() > 1
             && server.loadedNames().filter(known -> !isHigherNumber(known, names)).isEmpty();
+    // While any process uses the old rule, it can acknowledge commits beyond the barrier.
     boolean prove = host.safeguards().isOn(PROVE_RULE_LOADED);
     return List.of(
         () ->

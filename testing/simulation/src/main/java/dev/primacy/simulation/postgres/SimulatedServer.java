@@ -164,6 +164,7 @@ public final class SimulatedServer implements LocalServer {
 
   private ObservedServer server(SimulatedDataDirectory disk, @Nullable SimulatedInstance instance) {
     if (instance == null || instance.isOrphaned()) {
+      // Sessions can outlive a killed postmaster, and still commit.
       boolean attached = instance != null && host.safeguards().isOn(DEAD_NEEDS_NO_PROCESSES);
       return new ObservedServer.Down(attached, instance == null ? disk.cleanEnd : Optional.empty());
     }
@@ -187,6 +188,8 @@ public final class SimulatedServer implements LocalServer {
             .receiver()
             .flatMap(SimulatedWalReceiver::heardAt)
             .map(at -> (host.clock().micros() - at) / 1000);
+    // After a restart, a standby shows only what it has replayed. It may have acknowledged more, so
+    // a choice by that position could pass over the only node that holds a commit.
     SimulatedWalRecord end = instance.recovery().seenEnd();
     return new ObservedServer.Standby(
         end.position(),

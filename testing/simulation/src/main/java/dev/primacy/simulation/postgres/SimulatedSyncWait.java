@@ -39,6 +39,7 @@ final class SimulatedSyncWait {
   }
 
   void flushed(SimulatedWalRecord record, Runnable acknowledged) {
+    // The command line outranks ALTER SYSTEM, which could otherwise end all waiting for standbys.
     boolean waits =
         server.disk().synchronousCommit
             || server.host().safeguards().isOn(SETTINGS_ON_COMMAND_LINE);

@@ -83,6 +83,7 @@ final class SimulatedWalReceiver {
   private void meet(SimulatedInstance target) {
     Timeline theirs = target.newestTimeline();
     Timeline ours = standby.recovery().replayed().timeline();
+    // PostgreSQL counts walsenders, not names: with two streams, one standby would satisfy W = 2.
     boolean related =
         target.disk().systemId == standby.disk().systemId
             && !theirs.isBelow(ours)
