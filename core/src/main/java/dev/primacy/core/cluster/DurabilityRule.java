@@ -27,7 +27,7 @@ import java.util.List;
  * standby       b    c    d
  * flushed to   90   70   50
  *
- * <p>W = 1: acknowledged up to 90, R = 3. Only b has it all, and any absent standby could be b.
+ * W = 1: acknowledged up to 90, R = 3. Only b has it all, and any absent standby could be b.
  * W = 2: acknowledged up to 70, R = 2. Each pair includes b or c.
  * W = 3: acknowledged up to 50, R = 1. Any standby will do.
  * </pre>

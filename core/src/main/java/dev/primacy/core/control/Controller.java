@@ -1,7 +1,6 @@
 package dev.primacy.core.control;
 
 import static dev.primacy.core.safeguard.Safeguard.LEASE_NEEDS_PROVEN_LEADER;
-import static dev.primacy.core.safeguard.Safeguard.NEW_LEADER_ASSUMES_LEASE;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.NodeId;
@@ -96,7 +95,7 @@ public final class Controller {
     this.state = state;
     this.watch = new ManagerObservations(managers, remembered, safeguards);
     this.safeguards = safeguards;
-    this.leases = new Leases(safeguards.isOn(NEW_LEADER_ASSUMES_LEASE));
+    this.leases = new Leases(safeguards);
   }
 
   public ClusterState state() {

@@ -1,5 +1,7 @@
 package dev.primacy.core.control;
 
+import static dev.primacy.core.safeguard.Safeguard.NEW_LEADER_ASSUMES_LEASE;
+
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Operation.ChoosingPrimary;
@@ -7,6 +9,7 @@ import dev.primacy.core.cluster.Operation.StoppingPrimary;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.Reign;
 import dev.primacy.core.node.Lease;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.Optional;
@@ -34,13 +37,13 @@ final class Leases {
   // How often a lease is renewed while it lasts: four renewals in a row may fail.
   private static final int RENEWALS = 5;
 
-  private final boolean newLeaderWaits;
+  private final Safeguards safeguards;
   private final SortedMap<NodeId, Lease> granted = new TreeMap<>();
   private final SortedMap<NodeId, MonoTime> answered = new TreeMap<>();
   private Optional<MonoTime> leadsSince = Optional.empty();
 
-  Leases(boolean newLeaderWaits) {
-    this.newLeaderWaits = newLeaderWaits;
+  Leases(Safeguards safeguards) {
+    this.safeguards = safeguards;
   }
 
   /** Records when this manager became the leader; empty if it no longer is. */
@@ -95,9 +98,10 @@ final class Leases {
    * Returns when the lease of each possible primary has certainly expired; empty if this manager is
    * not the leader.
    *
-   * <p>Leases are not in the log, so a new leader does not know those of earlier leaders. But each
-   * of them was asked for before its leader last committed an entry, which a majority accepted
-   * before it elected this one. So it is safe to count from the start of this leadership.
+   * <p>Leases are not in the log, so a new leader does not know those of earlier leaders. But a
+   * leader grants a lease only after it has committed an entry that it proposed after the request.
+   * That is impossible once a successor is elected. So every earlier lease was asked for before
+   * this leadership began, and it is safe to count from then.
    */
   SortedMap<NodeId, MonoTime> ends(ClusterState state) {
     SortedMap<NodeId, MonoTime> ends = new TreeMap<>();
@@ -106,7 +110,8 @@ final class Leases {
       Duration lasts = terms.get().length().plus(terms.get().margin());
       for (Reign reign : state.reigns()) {
         MonoTime last = answered.getOrDefault(reign.primary(), leadsSince.get());
-        boolean waits = newLeaderWaits || answered.containsKey(reign.primary());
+        boolean waits =
+            safeguards.isOn(NEW_LEADER_ASSUMES_LEASE) || answered.containsKey(reign.primary());
         ends.put(reign.primary(), waits ? last.plus(lasts) : leadsSince.get());
       }
     }

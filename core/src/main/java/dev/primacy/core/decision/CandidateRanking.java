@@ -1,10 +1,13 @@
 package dev.primacy.core.decision;
 
+import static dev.primacy.core.safeguard.Safeguard.CHOOSE_HIGHEST_POSITION;
+
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.Ranked;
 import dev.primacy.core.cluster.Ranked.Standing;
+import dev.primacy.core.safeguard.Safeguards;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -30,9 +33,9 @@ record CandidateRanking(Optional<FailoverCandidate> best, List<Ranked> ranking) 
       ClusterState state,
       List<FailoverCandidate> candidates,
       Optional<NodeId> preferred,
-      boolean highestIsChosen) {
+      Safeguards safeguards) {
     Comparator<FailoverCandidate> completeness =
-        highestIsChosen
+        safeguards.isOn(CHOOSE_HIGHEST_POSITION)
             ? Comparator.comparing(FailoverCandidate::common).reversed()
             : Comparator.comparing(FailoverCandidate::common);
     Comparator<FailoverCandidate> order =

@@ -10,6 +10,7 @@ import dev.primacy.core.cluster.Verdict;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Walsender;
+import dev.primacy.core.safeguard.Safeguards;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -96,7 +97,7 @@ public record FailoverReadiness(
   private static FailoverReadiness choose(
       ClusterView view, List<FailoverCandidate> standbys, SortedMap<NodeId, Obstacle> obstacles) {
     Optional<FailoverCandidate> best =
-        CandidateRanking.of(view.state(), standbys, Optional.empty(), true).best();
+        CandidateRanking.of(view.state(), standbys, Optional.empty(), Safeguards.ALL).best();
     if (best.isEmpty()) {
       return blocked(Blocker.EXCLUDED_NODE_AHEAD, obstacles);
     }

@@ -11,7 +11,9 @@ import dev.primacy.core.cluster.Operation.Promoting;
 import dev.primacy.core.cluster.Operation.Steady;
 import dev.primacy.core.cluster.Operation.StoppingPrimary;
 import dev.primacy.core.cluster.OperationRecord;
+import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.RebuildReason;
+import dev.primacy.core.cluster.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ReplicatedCommand.Bootstrap;
 import dev.primacy.core.cluster.ReplicatedCommand.Bootstrapped;
@@ -267,7 +269,7 @@ final class NodeAdmission {
     }
     boolean needed =
         view.state().operation() instanceof Promoting
-            && settledStandby(view, id).filter(s -> OtherCopies.areEnough(view, id, s)).isEmpty();
+            && settledStandby(view, id).filter(s -> hasEnoughOtherCopies(view, id, s)).isEmpty();
     return needed ? RebuildReason.DIVERGED_BUT_NEEDED : RebuildReason.DIVERGED;
   }
 
@@ -294,5 +296,42 @@ final class NodeAdmission {
 
   static boolean isOnHistory(ClusterView view, ObservedServer.Standby standby) {
     return NodeGoals.reach(view.state()).filter(r -> r.includes(standby.end())).isPresent();
+  }
+
+  /**
+   * Whether W other standbys, running or not, hold all WAL that this node shares with the new
+   * primary. Only then may it be rewound before CONFIRM: its data are unusable during a rewind, and
+   * the new primary may be destroyed meanwhile.
+   */
+  private static boolean hasEnoughOtherCopies(
+      ClusterView view, NodeId id, ObservedServer.Standby diverged) {
+    Reign reign = view.state().reigns().getLast();
+    Position shared =
+        NodeGoals.reach(view.state())
+            .orElseThrow()
+            .lineage()
+            .sharedWith(diverged.lineage(), diverged.end());
+    long copies =
+        view.state().nodes().byId().entrySet().stream()
+            .filter(e -> !e.getKey().equals(id) && !e.getKey().equals(reign.primary()))
+            .filter(e -> e.getValue().rebuild().isEmpty() && !view.sight(e.getKey()).isRestored())
+            .flatMap(e -> view.sight(e.getKey()).report().stream())
+            .filter(
+                heard -> !view.isForeign(heard.report()) && holds(heard.report().server(), shared))
+            .count();
+    return copies >= reign.newestRule().rule().required();
+  }
+
+  private static boolean holds(ObservedServer server, Position wanted) {
+    return switch (server) {
+      case ObservedServer.Standby s -> s.lineage().holds(s.end(), wanted);
+      // A primary holds all WAL of its timeline, also what it wrote after its last report.
+      case ObservedServer.Primary p -> p.lineage().contains(wanted);
+      case ObservedServer.Down _,
+          ObservedServer.Unresponsive _,
+          ObservedServer.Absent _,
+          ObservedServer.Unusable _ ->
+          false;
+    };
   }
 }

@@ -1,6 +1,5 @@
 package dev.primacy.core.decision;
 
-import static dev.primacy.core.safeguard.Safeguard.CHOOSE_HIGHEST_POSITION;
 import static dev.primacy.core.safeguard.Safeguard.REINSTATE_ON_HIGHEST_TIMELINE;
 
 import dev.primacy.core.cluster.ClusterState;
@@ -141,14 +140,12 @@ record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason reason
           Optional.empty(),
           accepted ? NoActionReason.LOSS_BEYOND_ACCEPTED : NoActionReason.CANDIDATES_INCOMPLETE);
     }
-    // The proof shows that some candidate holds each acknowledged commit, but not which one. Only
-    // the highest position is certain to include them all, so preferences can only break a tie.
     CandidateRanking ranking =
         CandidateRanking.of(
             view.state(),
             candidates,
             begun.preferred().or(() -> FailoverDelay.restarting(view, begun)),
-            view.safeguards().isOn(CHOOSE_HIGHEST_POSITION));
+            view.safeguards());
     if (ranking.best().isEmpty()) {
       return new PrimaryChoiceResult(
           Optional.empty(), NoActionReason.ONLY_EXCLUDED_NODES_ARE_COMPLETE);

@@ -29,6 +29,8 @@ import dev.primacy.core.node.ObservedServer.Unusable;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -411,5 +413,47 @@ public final class NodeController {
     Epoch attempted =
         safeguards.isOn(REFUSE_ORDERS_BEFORE_ENROLMENT) ? order.stamp().epoch() : Epoch.NONE;
     return AgentMemory.enrolled(order, goal, facts.token().orElse(0), attempted);
+  }
+
+  /**
+   * What one process of an agent knows from leaders that have proven their leadership after they
+   * heard of it. That stays true: no message that comes late takes it back.
+   */
+  private static final class LeadershipProofs {
+    // Only messages that are late or about to come name another incarnation than the present one.
+    private static final int KEPT = 8;
+
+    private final long agentLife;
+    private final List<Incarnation> proven = new ArrayList<>();
+    private long firstIndex = Long.MAX_VALUE;
+
+    LeadershipProofs(long agentLife) {
+      this.agentLife = agentLife;
+    }
+
+    void note(Order order) {
+      order
+          .provenFor()
+          .filter(life -> life.agent() == agentLife)
+          .ifPresent(life -> {
+            firstIndex = Math.min(firstIndex, order.stamp().index());
+            if (!covers(life)) {
+              proven.addLast(life);
+            }
+            if (proven.size() > KEPT) {
+              proven.removeFirst();
+            }
+          });
+    }
+
+    /** Whether a leader has proven that it still leads since this incarnation began. */
+    boolean covers(Incarnation incarnation) {
+      return proven.contains(incarnation);
+    }
+
+    /** Whether this process certainly began before the log entry at {@code index} was committed. */
+    boolean beganBefore(long index) {
+      return firstIndex < index;
+    }
   }
 }

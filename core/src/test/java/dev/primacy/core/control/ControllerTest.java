@@ -4,6 +4,8 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.Epoch;
+import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.Verdict;
@@ -23,10 +25,15 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.OrderStamp;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.time.MonoTime;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class ControllerTest {
 
@@ -348,6 +355,21 @@ final class ControllerTest {
     assertThat(tick(10_000)).isEmpty();
   }
 
+  /** A manager that was cut off from the primary's agent gets its old reports first. */
+  @Test
+  void aReportThatMayBeOlderThanThePromotionBeginsNoFailover() {
+    lead(7);
+    report("b");
+    report("c");
+    cluster.sees("a", new ObservedServer.Down(false)).memory("a", m -> m.accepted(1, 1, 3));
+    assertThat(report("a")).noneMatch(Propose.class::isInstance);
+
+    cluster.memory("a", m -> m.accepted(1, 7, cluster.state().revision()));
+    assertThat(report("a"))
+        .as("its agent has answered an order")
+        .anyMatch(Propose.class::isInstance);
+  }
+
   private void crash() {
     report("a");
     cluster.sees("a", new ObservedServer.Down(false));
@@ -381,5 +403,152 @@ final class ControllerTest {
   private static <T extends ControllerOutput> List<T> of(
       Class<T> type, List<ControllerOutput> outputs) {
     return outputs.stream().filter(type::isInstance).map(type::cast).toList();
+  }
+
+  /** The group of managers has grown, so more of them must find the primary gone. */
+  @Nested
+  final class GrownManagerGroup {
+
+    private static final MonoTime START = new MonoTime(5_000_000_000L);
+    private static final MonoTime LATER = new MonoTime(9_000_000_000L);
+
+    private final ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
+    private final Controller controller = new Controller(cluster.state(), 3, new TreeMap<>());
+
+    @Test
+    void twoOfThreeAreAMajorityButNotTwoOfFive() {
+      controller.on(new ControllerInput.Reported(cluster.sights().report("a")), START);
+      controller.on(new ControllerInput.Tick(), LATER);
+      refused("m1");
+      refused("m2");
+      assertThat(verdict()).isNotEqualTo(Verdict.SUSPECTED);
+
+      controller.on(new ControllerInput.ManagersCounted(5), LATER);
+      assertThat(verdict()).isEqualTo(Verdict.SUSPECTED);
+
+      refused("m4");
+      assertThat(verdict()).isNotEqualTo(Verdict.SUSPECTED);
+    }
+
+    private void refused(String manager) {
+      ProbeResult probe =
+          new ProbeResult(new ManagerId(manager), ProbeResult.Answer.REFUSED, LATER);
+      controller.on(new ControllerInput.Probed(Texts.node("a"), probe), LATER);
+    }
+
+    private Verdict verdict() {
+      return controller.view(LATER).judgement().verdict();
+    }
+  }
+
+  /**
+   * An agent has promised more to other managers than these can order, and loses its state file.
+   */
+  @Nested
+  final class NewEnrolment {
+    private static final MonoTime NOW = new MonoTime(0);
+
+    private final ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
+    private final Controller controller = new Controller(cluster.state(), 3, new TreeMap<>());
+    private final long revision = cluster.state().revision();
+
+    @BeforeEach
+    void promiseToOtherManagers() {
+      cluster.memory("b", m -> m.generation(1));
+      report();
+      cluster.memory("b", m -> m.generation(0).goal(new Goal.Enrol(9)));
+    }
+
+    @Test
+    void itsNodeDoesNotCountAsRestoredOnceItHasEnrolled() {
+      cluster.memory("b", m -> m.accepted(1, 1, revision).birth(revision));
+      report();
+      assertThat(isRestored()).isFalse();
+
+      cluster.memory("b", m -> m.accepted(1, 1, revision + 1).goal(new Goal.Detached()));
+      report();
+      assertThat(isRestored()).isFalse();
+    }
+
+    @Test
+    void aCopyFromAnEarlierEnrolmentStillDoes() {
+      cluster.memory("b", m -> m.accepted(1, 1, revision - 1).birth(revision - 1));
+      report();
+      assertThat(isRestored()).isTrue();
+    }
+
+    @Test
+    void soDoesAnEnrolmentInAnotherEpoch() {
+      cluster.memory("b", m -> m.accepted(0, 1, revision).birth(revision));
+      report();
+      assertThat(isRestored()).isTrue();
+    }
+
+    private void report() {
+      var _ = controller.on(new ControllerInput.Reported(cluster.sights().report("b")), NOW);
+    }
+
+    private boolean isRestored() {
+      return controller.view(NOW).sight(new NodeId("b")).isRestored();
+    }
+  }
+
+  /** A primary whose reports were late again and again may be silent for longer. */
+  @Nested
+  final class SlowPrimary {
+
+    private final ClusterBuilder cluster =
+        aCluster().withPrimary("a").withStandby("b").withStandby("c");
+    private final Controller controller = new Controller(cluster.state(), 1, new TreeMap<>());
+    private MonoTime now = new MonoTime(0);
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+      "a punctual primary,        a, 0,    0,   0,  1200",
+      "two stalls are no pattern, a, 2, 1000,   0,  1200",
+      "a slow primary,            a, 3, 1000,   0,  3000",
+      "the limit has an end,      a, 3, 9000,   0, 10000",
+      "a minute later,            a, 3, 1000, 240,  1200",
+      "a slow standby,            b, 3, 1000,   0,  1200"
+    })
+    void isFrozenAfter(
+        String why, String slow, int late, int gapMillis, int punctual, int expectedMillis) {
+      report(slow, 0);
+      for (int i = 0; i < late + punctual; i++) {
+        report(slow, i < late ? gapMillis : 250);
+      }
+      report("a", 0);
+      MonoTime last = now;
+
+      while (controller.view(now).judgement().verdict() != Verdict.FROZEN
+          && now.millisSince(last) < 60_000) {
+        now = now.plus(Duration.ofMillis(100));
+        NodeId primary = new NodeId("a");
+        controller.on(
+            new ControllerInput.Probed(
+                primary, new ProbeResult(new ManagerId("m1"), ProbeResult.Answer.MUTE, now)),
+            now);
+        controller.on(
+            new ControllerInput.Asked(primary, new NodeId("b"), ProbeResult.Answer.MUTE), now);
+      }
+
+      assertThat(now.millisSince(last)).as(why).isEqualTo(expectedMillis);
+    }
+
+    @Test
+    void aSlowServerCountsAlthoughItsAgentIsPunctual() {
+      ObservedServer running = cluster.sights().report("a").server();
+      for (int i = 0; i <= 6; i++) {
+        cluster.sees("a", i % 2 == 0 ? running : new ObservedServer.Unresponsive("no answer"));
+        report("a", 500);
+      }
+
+      assertThat(controller.view(now).times().silent()).hasSeconds(3);
+    }
+
+    private void report(String node, int afterMillis) {
+      now = now.plus(Duration.ofMillis(afterMillis));
+      controller.on(new ControllerInput.Reported(cluster.sights().report(node)), now);
+    }
   }
 }

@@ -12,6 +12,7 @@ import dev.primacy.core.cluster.Ranked;
 import dev.primacy.core.cluster.Ranked.Standing;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.safeguard.Safeguards;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -148,7 +149,7 @@ final class CandidateRankingTest {
                           .build());
             })
             .toList();
-    return CandidateRanking.of(state(described), candidates, Optional.empty(), true);
+    return CandidateRanking.of(state(described), candidates, Optional.empty(), Safeguards.ALL);
   }
 
   private static ClusterState state(List<Candidate> candidates) {

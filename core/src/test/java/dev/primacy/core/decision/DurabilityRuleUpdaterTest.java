@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
+import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.LoggedDurabilityRule;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
@@ -15,6 +16,8 @@ import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.ObservedServer.Unresponsive;
+import dev.primacy.core.node.ObservedServer.Upstream;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -331,6 +334,23 @@ final class DurabilityRuleUpdaterTest {
   void changesNothingWithoutThePrimarysOwnWord() {
     assertThat(said(trio().sees("c", new ObservedServer.Down(false)).silent("a", 60_000)))
         .isEqualTo("PRIMARY_SUSPECTED");
+  }
+
+  @Test
+  void commitsWaitForAClosedStandbyOnlyIfTheOthersDoNotSuffice() {
+    Unresponsive closed = new Unresponsive("closed", Optional.of(new Upstream("a:5432", "c_3")));
+    ClusterBuilder cluster =
+        aCluster().withPrimary("a").withStandby("b").withStandby("c").sees("c", closed);
+    assertThat(rule(cluster)).hasToString("1 of (b_2)");
+    cluster.primary(p -> p.noWalsender("b_2")).missing("b", 60_000);
+    assertThat(rule(cluster)).hasToString("1 of (c_3)");
+  }
+
+  private static DurabilityRule rule(ClusterBuilder cluster) {
+    return DurabilityRuleUpdater.decide(cluster.view())
+            instanceof Decision.Commit(ChangeRule(DurabilityRule changed))
+        ? changed
+        : cluster.state().reign().orElseThrow().newestRule().rule();
   }
 
   private static Policy policy(int required, AsyncFallbackPolicy degrade) {

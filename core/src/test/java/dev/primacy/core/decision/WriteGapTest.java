@@ -8,6 +8,7 @@ import dev.primacy.core.cluster.Ranked;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.node.ReplayPace;
+import dev.primacy.core.safeguard.Safeguards;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -104,7 +105,9 @@ final class WriteGapTest {
     standby("b", 180, SLOW);
     standby("c", 0, SLOW);
     var candidates = FailoverCandidate.conceivable(cluster.view());
-    assertThat(CandidateRanking.of(cluster.state(), candidates, Optional.empty(), true).ranking())
+    assertThat(
+            CandidateRanking.of(cluster.state(), candidates, Optional.empty(), Safeguards.ALL)
+                .ranking())
         .extracting(Ranked::standing)
         .containsExactly(Ranked.Standing.CHOSEN, Ranked.Standing.MORE_TO_REPLAY);
   }

@@ -20,6 +20,7 @@ import dev.primacy.core.given.PrimaryBuilder;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -385,7 +386,57 @@ final class NodeControllerTest {
         .isEqualTo("rests: UNUSABLE_DATA");
   }
 
+  /** Without it, the standby would keep the history file of a twin, and count as diverged. */
+  @Test
+  void anAttachNamesThePrimarysHistory() {
+    Goal.BeStandby goal = stand("1:100");
+    LocalFacts standby = facts(aStandby().build()).build();
+    assertThat(agent(remembering(goal)).orderedAgain(standby).next(standby))
+        .isEqualTo(
+            new NodeControllerResult.Do(
+                new LocalEffect.Attach(
+                    new ObservedServer.Upstream("b:5432", "a_7"),
+                    TOKEN,
+                    goal.followLimit().lineage())));
+  }
+
   private static LocalFacts newbornFacts() {
     return FactsBuilder.facts(aStandby().build()).build();
+  }
+
+  /** No node is promoted twice to the same timeline (I15). */
+  @Nested
+  final class PromotionOnce {
+    private static final Goal LEAD = lead(Reign.Origin.PROMOTED, 2);
+
+    private final SteppedAgent agent = agent(remembering(new Goal.Detached()));
+
+    @Test
+    void aPromotionThatFailedIsNotTriedAgain() {
+      choose(agent.orderedAgain(STANDBY));
+      assertThat(agent.stepAndPerform(STANDBY)).isEqualTo("promotes it to timeline 2 with rule 40");
+      assertThat(agent.step(STANDBY)).as("it did not work").isEqualTo("stops it");
+      assertThat(agent.step(new ObservedServer.Down(false)))
+          .isEqualTo("rests: NOT_PRIMARY_ANY_MORE");
+    }
+
+    @Test
+    void aPromotionIsNotTriedAgainAfterACrashInTheMiddle() {
+      choose(agent.orderedAgain(STANDBY));
+      assertThat(agent.restarted().step(STANDBY)).isEqualTo("stops it");
+    }
+
+    /** Its host may have been promoted already, and then set back to an image. */
+    @Test
+    void anAgentThatBeganAfterTheChoiceDoesNotPromote() {
+      choose(agent);
+      assertThat(agent.step(STANDBY)).isEqualTo("stops it");
+    }
+
+    private static void choose(SteppedAgent agent) {
+      assertThat(agent.orderedWithProof(2, 5, 31, LEAD, STANDBY).step(STANDBY))
+          .startsWith("remembers BePrimary");
+      assertThat(agent.step(STANDBY)).isEqualTo("remembers BePrimary, attempts 2");
+    }
   }
 }

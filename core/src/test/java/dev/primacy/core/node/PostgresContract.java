@@ -371,8 +371,23 @@ public abstract class PostgresContract extends ContractSteps {
     assertThat(twice.incarnation()).as("the life after %s", effect).isEqualTo(once.incarnation());
     assertThat(twice.token()).isEqualTo(once.token());
     assertThat(twice.server().getClass()).isEqualTo(once.server().getClass());
-    assertThat(Lasting.of(twice.server()))
+    assertThat(lastingState(twice.server()))
         .as("what %s left", effect)
-        .isEqualTo(Lasting.of(once.server()));
+        .isEqualTo(lastingState(once.server()));
+  }
+
+  /**
+   * The parts of a server's state that only an effect changes. WAL positions and anything still
+   * under way are left out.
+   */
+  private static List<Object> lastingState(ObservedServer server) {
+    return switch (server) {
+      case ObservedServer.Absent absent -> List.of(absent);
+      case ObservedServer.Unusable unusable -> List.of(unusable);
+      case ObservedServer.Down down -> List.of(down);
+      case ObservedServer.Unresponsive unresponsive -> List.of(unresponsive);
+      case ObservedServer.Standby s -> List.of(s.lineage(), s.upstream());
+      case ObservedServer.Primary p -> List.of(p.lineage(), p.standbyNames(), p.loaded());
+    };
   }
 }

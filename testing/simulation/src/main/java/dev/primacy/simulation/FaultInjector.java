@@ -13,7 +13,7 @@ import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.Order;
 import dev.primacy.simulation.engine.Dice;
 import dev.primacy.simulation.postgres.SimulatedHost;
-import dev.primacy.simulation.postgres.SimulatedManualOperations;
+import dev.primacy.simulation.postgres.SimulatedHost.ManualOperations;
 import dev.primacy.simulation.postgres.SimulatedReplayBlockReason;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -169,7 +169,7 @@ final class FaultInjector {
       if (!grants.isEmpty()) {
         String name = dice.oneOf(grants).applicationName();
         usurped.add(name);
-        SimulatedManualOperations person = world.host(reign.primary()).byHand();
+        ManualOperations person = world.host(reign.primary()).byHand();
         during(() -> person.streamAs(name), () -> person.endStream(name));
       }
     }

@@ -1,12 +1,24 @@
 package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Completeness;
 import dev.primacy.core.cluster.Epoch;
+import dev.primacy.core.cluster.FencingEvidence;
+import dev.primacy.core.cluster.ForcedFailover;
+import dev.primacy.core.cluster.ForcedFailover.Accepted;
+import dev.primacy.core.cluster.Loss;
 import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.cluster.Operation;
 import dev.primacy.core.cluster.OperationRecord;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.Position;
+import dev.primacy.core.cluster.PrimaryChoice;
 import dev.primacy.core.cluster.RebuildReason;
+import dev.primacy.core.cluster.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.SyncStandbyGrant;
+import dev.primacy.core.cluster.Timeline;
+import dev.primacy.core.cluster.Verdict;
 import dev.primacy.core.decision.ClusterView;
 import dev.primacy.core.decision.Decision;
 import dev.primacy.core.decision.DecisionMaker;
@@ -20,6 +32,9 @@ import dev.primacy.core.node.Order;
 import dev.primacy.core.node.OrderStamp;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -47,20 +62,20 @@ final class Invariants {
         new AdmissionsAreFresh(),
         new LossIsAsAccepted(),
         new LeasesEndInTime(),
-        new CommitInvariants.NothingAcknowledgedIsLost(),
-        new CommitInvariants.NothingNewIsAcknowledgedByTheOld(),
-        new CommitInvariants.OldPrimariesFallSilent(),
-        new CommitInvariants.LossStaysInBounds(),
+        new NothingAcknowledgedIsLost(),
+        new NothingNewIsAcknowledgedByTheOld(),
+        new OldPrimariesFallSilent(),
+        new LossStaysInBounds(),
         new NobodyStopsAPrimaryUnasked(),
         new ServingPrimariesStay(),
         new OrdersAreObeyedInOrder(),
         new PromisesAreDurableFirst(),
         new OperationsEnd(),
         new SameViewSameDecision(),
-        new CommitInvariants.NothingReadVanishes(),
+        new NothingReadVanishes(),
         new TimelinesAreUnique(),
         new LateDataAreNotReplaced(),
-        new CommitInvariants.NobodyAcknowledgesWhatItLacks());
+        new NobodyAcknowledgesWhatItLacks());
   }
 
   /** I1: in one epoch of one generation, at most one node is ever ordered to be primary. */
@@ -318,6 +333,453 @@ final class Invariants {
         throw new InvariantViolation(
             getClass(),
             "timeline %s of %s begins anew on %s".formatted(first.timeline(), other, host));
+      }
+    }
+  }
+
+  /**
+   * I4: every commit acknowledged under W >= 1 is on each node that is chosen and confirmed later.
+   */
+  static final class NothingAcknowledgedIsLost implements Invariant {
+    @Override
+    public void appended(
+        World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
+      switch (command) {
+        case ReplicatedCommand.Choose _ ->
+            lacks(world.chronicle().choices().getLast().held(), world, "chosen", after);
+        case ReplicatedCommand.Confirm _ -> {
+          SimulationHistory.Chosen chosen = world.chronicle().choices().getLast();
+          SimulatedHost host = world.host(chosen.node());
+          // If the node has lost or restored its data since, its content is no longer what was
+          // confirmed.
+          host.wal()
+              .filter(_ -> host.losses() == chosen.losses())
+              .ifPresent(w -> lacks(SimulationHistory.commits(w), world, "confirmed", after));
+        }
+        case ReplicatedCommand.Register _,
+            ReplicatedCommand.UpdateSettings _,
+            ReplicatedCommand.Bootstrap _,
+            ReplicatedCommand.Bootstrapped _,
+            ReplicatedCommand.BeginEpoch _,
+            ReplicatedCommand.BeginForcedFailover _,
+            ReplicatedCommand.MeasureLoss _,
+            ReplicatedCommand.PrepareSwitchover _,
+            ReplicatedCommand.CancelSwitchover _,
+            ReplicatedCommand.StopPrimary _,
+            ReplicatedCommand.BeginSwitchoverEpoch _,
+            ReplicatedCommand.ChangeRule _,
+            ReplicatedCommand.ActivateRule _,
+            ReplicatedCommand.GrantSyncStandby _,
+            ReplicatedCommand.OrderRebuild _,
+            ReplicatedCommand.RemoveNode _,
+            ReplicatedCommand.ResumeFailovers _ -> {}
+      }
+    }
+
+    private void lacks(BitSet held, World world, String what, ClusterState after) {
+      BitSet missing = (BitSet) world.chronicle().acknowledged().clone();
+      missing.andNot(held);
+      if (!missing.isEmpty()) {
+        throw new InvariantViolation(
+            getClass(),
+            "%s, %s in epoch %s, lacks the acknowledged commits %s"
+                .formatted(after.reigns().getLast().primary(), what, after.epoch(), missing));
+      }
+    }
+  }
+
+  /** I5: after CHOOSE, no earlier primary acknowledges a commit that the chosen node lacks. */
+  static final class NothingNewIsAcknowledgedByTheOld implements Invariant {
+    @Override
+    public void acknowledged(
+        World world, SimulatedHost host, SimulatedWalRecord record, long number, boolean promised) {
+      Epoch own = ownEpoch(world, host, record);
+      for (SimulationHistory.Chosen later : world.chronicle().choices()) {
+        if (promised && own.isBefore(later.epoch()) && !later.held().get(Math.toIntExact(number))) {
+          throw new InvariantViolation(
+              getClass(),
+              "%s of epoch %s acknowledges commit %d, which %s, chosen in epoch %s, lacks"
+                  .formatted(host, own, number, later.node(), later.epoch()));
+        }
+      }
+    }
+  }
+
+  private static Epoch ownEpoch(World world, SimulatedHost host, SimulatedWalRecord record) {
+    return world
+        .chronicle()
+        .lastReign(host.id(), record)
+        .map(SimulationHistory.Chosen::epoch)
+        .orElse(Epoch.NONE);
+  }
+
+  /**
+   * I9: the primary of an older epoch acknowledges nothing written after a newer epoch's CHOOSE.
+   */
+  static final class OldPrimariesFallSilent implements Invariant {
+    @Override
+    public void acknowledged(
+        World world, SimulatedHost host, SimulatedWalRecord record, long number, boolean promised) {
+      Epoch own = ownEpoch(world, host, record);
+      for (SimulationHistory.Chosen later : world.chronicle().choices()) {
+        if (promised
+            && own.isBefore(later.epoch())
+            && later.at() < world.chronicle().writtenAt(number)) {
+          throw new InvariantViolation(
+              getClass(),
+              "%s of epoch %s acknowledges commit %d, written after the CHOOSE of epoch %s"
+                  .formatted(host, own, number, later.epoch()));
+        }
+      }
+    }
+  }
+
+  /**
+   * I6: with W = 0, a failover loses at most the declared bound, plus the WAL that the primary
+   * wrote after it was last observed. It can write unobserved for at most the silence allowed to an
+   * agent, plus the lease.
+   */
+  static final class LossStaysInBounds implements Invariant {
+    @Override
+    public void appended(
+        World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
+      if (!(command instanceof ReplicatedCommand.Choose c)) {
+        return;
+      }
+      for (Completeness proof : c.choice().completeness()) {
+        if (proof instanceof Completeness.FloorHeld held) {
+          before.reigns().stream()
+              .filter(r -> r.epoch().equals(held.epoch()))
+              .forEach(r -> check(world, r.timeline(), after));
+        }
+      }
+    }
+
+    private void check(World world, Timeline timeline, ClusterState after) {
+      BitSet held = world.chronicle().choices().getLast().held();
+      List<SimulationHistory.Unasked> all = world.chronicle().unasked(timeline);
+      Duration unseen =
+          after
+              .policy()
+              .times()
+              .silent()
+              .plus(after.policy().lease().map(Policy.Lease::length).orElse(Duration.ZERO));
+      long silent = unseen.toNanos() / 1000;
+      long lost =
+          all.stream()
+                  .filter(u -> u.at() < all.getLast().at() - silent)
+                  .filter(u -> !held.get(Math.toIntExact(u.number())))
+                  .count()
+              * SimulatedWalRecord.BYTES;
+      if (lost > after.policy().lossBoundBytes()) {
+        throw new InvariantViolation(
+            getClass(),
+            "%d bytes, seen and acknowledged on timeline %s, are lost; allowed are %d"
+                .formatted(lost, timeline, after.policy().lossBoundBytes()));
+      }
+    }
+  }
+
+  /** I14: a commit that was read on a confirmed primary under W >= 1 never vanishes. */
+  static final class NothingReadVanishes implements Invariant {
+    @Override
+    public void appended(
+        World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
+      if (command instanceof ReplicatedCommand.Choose) {
+        BitSet missing = (BitSet) world.chronicle().read().clone();
+        missing.andNot(world.chronicle().choices().getLast().held());
+        if (!missing.isEmpty()) {
+          throw new InvariantViolation(
+              getClass(),
+              "%s, chosen in epoch %s, lacks what was read: %s"
+                  .formatted(after.reigns().getLast().primary(), after.epoch(), missing));
+        }
+      }
+    }
+  }
+
+  /** I16: no standby acknowledges WAL that it does not hold. */
+  static final class NobodyAcknowledgesWhatItLacks implements Invariant {
+    @Override
+    public void claimed(
+        SimulatedHost primary,
+        SimulatedWalRecord wal,
+        SimulatedHost standby,
+        SimulatedWalRecord held,
+        long claimed) {
+      if (claimed > wal.end() || wal.upTo(claimed) != held) {
+        throw new InvariantViolation(
+            getClass(),
+            "%s says to %s that it has %d, and has %s where %s is"
+                .formatted(standby, primary, claimed, held, wal.upTo(claimed)));
+      }
+    }
+  }
+
+  /**
+   * Checks, in a simulated run, that a forced failover loses only commits whose loss the operator
+   * accepted (part of I4).
+   *
+   * <p>Only commits of the primary that the order replaces may be lost. Of the WAL that the
+   * managers had observed, no more bytes may be lost than the operator accepted. When the old
+   * primary returns, the reported loss must be at least the real one.
+   */
+  static final class LossIsAsAccepted implements Invariant {
+    @Override
+    public void appended(
+        World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
+      if (command instanceof ReplicatedCommand.Choose c) {
+        checkWord(before, c.choice());
+        BitSet lost = (BitSet) world.chronicle().givenUp().clone();
+        for (Completeness proof : c.choice().completeness()) {
+          if (proof instanceof Completeness.LossAccepted loss) {
+            before.reigns().stream()
+                .filter(r -> r.epoch().equals(loss.epoch()))
+                .forEach(r -> check(world, before, r, c.choice(), loss, lost));
+          }
+        }
+        if (!lost.isEmpty()) {
+          throw new InvariantViolation(getClass(), "nobody accepted the loss of " + lost);
+        }
+      } else if (command instanceof ReplicatedCommand.MeasureLoss told) {
+        check(world, told, after);
+      }
+    }
+
+    /** An operator's statements count only in the epoch for which they were made. */
+    private void checkWord(ClusterState before, PrimaryChoice choice) {
+      boolean counted =
+          choice.completeness().stream().anyMatch(p -> p instanceof Completeness.LossAccepted)
+              || choice.fences().stream()
+                  .anyMatch(f -> f instanceof FencingEvidence.OperatorOverride);
+      boolean given =
+          before.operation() instanceof Operation.ChoosingPrimary begun
+              && begun.forced().filter(f -> f.epoch().equals(before.epoch())).isPresent();
+      if (counted && !given) {
+        throw new InvariantViolation(
+            getClass(), "nobody was asked in epoch %s: %s".formatted(before.epoch(), choice));
+      }
+    }
+
+    private void check(
+        World world,
+        ClusterState before,
+        Reign reign,
+        PrimaryChoice choice,
+        Completeness.LossAccepted loss,
+        BitSet lost) {
+      long shared = reign.written().sharedWith(choice.lineage(), choice.position()).lsn().value();
+      // Until it has loaded the new rule, a reinstated primary also acknowledges by the rules of
+      // its
+      // earlier reign. The reported loss does not include commits of that time that no manager has
+      // observed.
+      boolean newest = reign.timeline().equals(before.reigns().getLast().timeline());
+      long told = 0;
+      if (newest && before.operation() instanceof Operation.ChoosingPrimary begun) {
+        told =
+            begun.forced().flatMap(ForcedFailover::accepted).flatMap(Accepted::seen).stream()
+                .mapToLong(p -> p.lsn().value())
+                .findFirst()
+                .orElse(0);
+      }
+      long bytes = 0;
+      for (int number : lost.stream().toArray()) {
+        Position at = world.chronicle().positionOf(number);
+        boolean byHand = isOfNoReign(before, at);
+        // The primary was promoted by hand and wrote on there. What the candidate lacks then counts
+        // from the end of its own WAL.
+        long kept =
+            byHand && choice.lineage().current().equals(at.timeline())
+                ? choice.position().lsn().value()
+                : shared;
+        long seen = Math.max(told, kept + loss.distanceBytes().orElse(0L));
+        if ((byHand || reign.written().contains(at)) && at.lsn().value() > kept) {
+          bytes += at.lsn().value() <= seen ? SimulatedWalRecord.BYTES : 0;
+          if (newest || at.lsn().value() <= seen) {
+            lost.clear(number);
+          }
+        }
+      }
+      if (bytes > loss.acceptedBytes()) {
+        throw new InvariantViolation(
+            getClass(),
+            "%d bytes, seen and acknowledged in epoch %s, are lost; accepted were %d"
+                .formatted(bytes, reign.epoch(), loss.acceptedBytes()));
+      }
+    }
+
+    private static boolean isOfNoReign(ClusterState state, Position position) {
+      return state.reigns().stream().noneMatch(r -> r.timeline().equals(position.timeline()));
+    }
+
+    private void check(World world, ReplicatedCommand.MeasureLoss told, ClusterState after) {
+      for (OperationRecord record : after.history()) {
+        for (Loss loss : record.losses()) {
+          if (record.id() == told.operation() && loss.primary().equals(told.primary())) {
+            long lost = world.chronicle().lostBeyond(loss.timeline(), loss.kept());
+            if (lost > told.bytes()) {
+              throw new InvariantViolation(
+                  getClass(), "%d bytes were lost, and %s are told".formatted(lost, loss));
+            }
+          }
+        }
+      }
+    }
+  }
+
+  /**
+   * Checks I9 in a simulated run: once a primary's lease has expired by the managers' clock, that
+   * primary acknowledges no more commits.
+   *
+   * <p>Agents that were dead or frozen meanwhile are exempt, since they cannot stop their server in
+   * time. A policy without a watchdog accepts that.
+   */
+  static final class LeasesEndInTime implements Invariant {
+
+    private record Over(NodeId primary, long timeline, long at, long begun) {}
+
+    private final List<Over> over = new ArrayList<>();
+
+    @Override
+    public void appended(
+        World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
+      if (!(command instanceof ReplicatedCommand.Choose choose)) {
+        return;
+      }
+      for (FencingEvidence fence : choose.choice().fences()) {
+        if (fence instanceof FencingEvidence.LeaseExpired) {
+          before.reigns().stream()
+              .filter(r -> r.epoch().equals(fence.epoch()))
+              .forEach(r -> {
+                long now = world.clock().micros();
+                over.add(
+                    new Over(r.primary(), r.timeline().number(), now, now - lasts(after.policy())));
+              });
+        }
+      }
+    }
+
+    private static long lasts(Policy policy) {
+      return policy.lease().map(l -> l.length().plus(l.margin()).toNanos() / 1000).orElse(0L);
+    }
+
+    @Override
+    public void acknowledged(
+        World world, SimulatedHost host, SimulatedWalRecord record, long number, boolean promised) {
+      for (Over lease : over) {
+        if (lease.primary.equals(host.id())
+            && lease.timeline == record.timeline().number()
+            && world.agent(host.id()).isWellSince(lease.begun)) {
+          throw new InvariantViolation(
+              getClass(),
+              "%s acknowledges commit %d on timeline %d, though its lease was over at %d"
+                  .formatted(host, number, lease.timeline, lease.at));
+        }
+      }
+    }
+  }
+
+  /**
+   * Checks I17 in a simulated run: no failover begins while the primary works and the leader can
+   * find that out.
+   *
+   * <p>The leader can know it if it can connect to the server itself, or if most managers can. It
+   * can also know it from a standby whose agent it hears, if that standby can connect to the
+   * primary or still receives WAL from it.
+   */
+  static final class ServingPrimariesStay implements Invariant {
+
+    @Override
+    public void appended(
+        World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
+      // A late proposal may have been right at the time when it was made.
+      if (command instanceof ReplicatedCommand.BeginEpoch begin
+          && isFromObservation(begin.cause().verdict())
+          && before.operation() instanceof Operation.Steady
+          && world.scenario().lateProposals() == 0) {
+        world.raft().leader().ifPresent(leader -> new Case(world, before, leader).check(begin));
+      }
+    }
+
+    /**
+     * Whether the cause is an observation of the server. A primary that lost its agent's memory, or
+     * whose promotion failed, is replaced even if its server works.
+     */
+    private static boolean isFromObservation(Verdict verdict) {
+      return verdict == Verdict.CRASHED
+          || verdict == Verdict.UNREACHABLE
+          || verdict == Verdict.FROZEN;
+    }
+
+    /** One failover. Evidence against it counts only if it has held for a while. */
+    private record Case(
+        World world, SimulatedHost primary, SimulatedManager leader, long since, long effect) {
+
+      Case(World world, ClusterState before, SimulatedManager leader) {
+        this(
+            world,
+            world.host(before.reigns().getLast().primary()),
+            leader,
+            world.clock().micros() - patience(before.policy().times()),
+            before.policy().times().grace().toNanos() / 1000);
+      }
+
+      private static long patience(Policy.Times times) {
+        return times.silent().plus(times.grace()).toNanos() / 1000;
+      }
+
+      void check(ReplicatedCommand.BeginEpoch begin) {
+        boolean serves = primary.isPrimary() && primary.worksSince() <= since;
+        if (!serves || leader.worksSince() > since) {
+          return;
+        }
+        // A manager that hears the primary's agent has no reason to connect, and reports no result.
+        List<String> reach =
+            world.managers().stream()
+                .filter(m -> m.worksSince() <= since && isOpen(m.name(), leader.name()))
+                .map(SimulatedManager::name)
+                .filter(this::isAnswered)
+                .toList();
+        if (reach.contains(leader.name()) || reach.size() * 2 > world.managers().size()) {
+          throw new InvariantViolation(
+              ServingPrimariesStay.class, "%s reach it, and yet %s".formatted(reach, begin));
+        }
+        for (NodeId standby : world.agents().keySet()) {
+          if (!standby.equals(primary.id()) && isInTouch(standby)) {
+            throw new InvariantViolation(
+                ServingPrimariesStay.class,
+                "%s hears from it, and yet %s".formatted(standby, begin));
+          }
+        }
+      }
+
+      private boolean isInTouch(NodeId standby) {
+        SimulatedHost host = world.host(standby);
+        // The standby's reception counts only for as long as an effect may take. Its agent must be
+        // able to report it within that time.
+        boolean receives =
+            effect > world.scenario().heartbeat() * 3
+                && isOpen(standby.name(), primary.id().name())
+                && host.heardSince(primary).filter(at -> at <= since).isPresent()
+                && host.lastHeard(primary)
+                    .filter(at -> world.clock().micros() - at < world.scenario().heartbeat())
+                    .isPresent();
+        return host.worksSince() <= since
+            && !host.isPrimary()
+            && world.agent(standby).heardSince(leader) <= since
+            && (receives || isAnswered(standby.name()));
+      }
+
+      private boolean isAnswered(String from) {
+        // The end of another fault can thaw the server, while its frozen host answers nobody.
+        return primary.answersSince() <= since
+            && world.agent(primary.id()).hostRunsSince() <= since
+            && world.network().portOpenSince(primary.id().name()) <= since
+            && isOpen(from, primary.id().name());
+      }
+
+      private boolean isOpen(String one, String other) {
+        return one.equals(other) || world.network().openSince(one, other) <= since;
       }
     }
   }

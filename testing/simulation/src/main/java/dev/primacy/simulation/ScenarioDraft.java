@@ -9,6 +9,7 @@ import dev.primacy.simulation.engine.Dice;
 import dev.primacy.simulation.postgres.SimulatedDurations;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -19,6 +20,26 @@ import java.util.Optional;
 final class ScenarioDraft {
 
   private static final long MILLI = 1000;
+
+  /** These have a random generator of their own, so that the canaries keep their scenarios. */
+  private static final List<SimulatedFault> DRAWN_APART =
+      List.of(
+          SimulatedFault.FORCED_FAILOVER,
+          SimulatedFault.SHUT_PORT,
+          SimulatedFault.LOSE_MANAGERS,
+          SimulatedFault.LATE_VOLUME,
+          SimulatedFault.POWER_CUT,
+          SimulatedFault.CHANGE_SETTING,
+          SimulatedFault.STREAM_AS_STANDBY,
+          SimulatedFault.REMOVE_NODE);
+
+  private static final List<SimulatedFault> DESTRUCTIVE =
+      List.of(
+          SimulatedFault.LOSE_STATE_FILE,
+          SimulatedFault.WIPE_DATA,
+          SimulatedFault.REPLACE_HOST,
+          SimulatedFault.RESTORE_HOST,
+          SimulatedFault.RESTORE_DATA);
 
   private final long seed;
   private long walKept;
@@ -37,7 +58,7 @@ final class ScenarioDraft {
   private long step;
   private long replay;
   private long promotion;
-  private long retry;
+  private final long retry;
   private long senderTimeout;
   private Safeguards safeguards = Safeguards.ALL;
   private double loss;
@@ -88,7 +109,7 @@ final class ScenarioDraft {
     calamity = dice.between(50, 600) * MILLI;
     ambush = dice.chance(0.5) ? 0 : 0.2;
     longestFault = dice.between(200, 3000) * MILLI;
-    faults = FaultSelection.draw(dice, seed, managers);
+    faults = someFaults();
     destructions = dice.oneOf(List.of(1, 1, 2, 2, 3, 6));
     lostHosts = dice.oneOf(List.of(1, 1, 1, 2));
     setUp = dice.chance(0.1) ? 0 : 10_000 * MILLI;
@@ -162,6 +183,38 @@ final class ScenarioDraft {
     return draft;
   }
 
+  /**
+   * Draws the kinds of faults. It takes only some, because fewer bugs are found when all occur
+   * together. It leaves out the combinations that docs/reference/known-gaps.md lists.
+   */
+  private List<SimulatedFault> someFaults() {
+    List<SimulatedFault> some = new ArrayList<>();
+    double share = dice.oneOf(List.of(0.15, 0.3, 0.6));
+    Dice apart = new Dice(seed ^ 0x5DEECE66DL);
+    for (SimulatedFault fault : SimulatedFault.values()) {
+      // Managers recognize a restored host only by what they remember of it.
+      if (fault != SimulatedFault.RESTORE_AFTER_OUTAGE
+          && (DRAWN_APART.contains(fault) ? apart : dice).chance(share)) {
+        some.add(fault);
+      }
+    }
+    // If a host is lost and also the data of another one, the rest can mostly prove nothing.
+    if (some.contains(SimulatedFault.LOSE_HOST) && dice.chance(0.8)) {
+      some.removeAll(DESTRUCTIVE);
+    }
+    if (some.contains(SimulatedFault.RESTORE_HOST) || some.contains(SimulatedFault.RESTORE_DATA)) {
+      some.remove(SimulatedFault.LOSE_MANAGERS);
+      some.remove(SimulatedFault.STRAY_ORDER);
+    }
+    // Only a manager that saw a stranger's acknowledgements, and still runs, can protect them.
+    if (managers > 1
+        || some.contains(SimulatedFault.CRASH_MANAGER)
+        || some.contains(SimulatedFault.LOSE_MANAGERS)) {
+      some.remove(SimulatedFault.STREAM_AS_STANDBY);
+    }
+    return some;
+  }
+
   /** A few scenarios have a small failover budget. There failovers are delayed. */
   private Policy.Budget someBudget() {
     Dice own = new Dice(seed ^ 0x6C62272E07BB0142L);
@@ -230,11 +283,6 @@ final class ScenarioDraft {
     return this;
   }
 
-  ScenarioDraft retriesInMillis(long millis) {
-    retry = millis * MILLI;
-    return this;
-  }
-
   ScenarioDraft ambushes(double share) {
     ambush = share;
     return this;
@@ -252,11 +300,6 @@ final class ScenarioDraft {
 
   ScenarioDraft senderTimeoutMillis(long millis) {
     senderTimeout = millis * MILLI;
-    return this;
-  }
-
-  ScenarioDraft heartbeatMillis(long millis) {
-    heartbeat = millis * MILLI;
     return this;
   }
 

@@ -9,9 +9,12 @@ import dev.primacy.core.node.Lease;
 import dev.primacy.core.node.Order;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.simulation.postgres.SimulatedHost;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * The simulated agent of one host. It consists of its process, if one is running, that process's
@@ -24,7 +27,7 @@ final class SimulatedAgent {
   private final SimulatedHost host;
   private final SimulatedAgentClock clock;
   private final SortedMap<String, SimulatedAgentConnection> streams = new TreeMap<>();
-  private final SimulatedStateDisk stateDisk = new SimulatedStateDisk();
+  private final StateDisk stateDisk = new StateDisk();
 
   private AgentMemory stateFile = AgentMemory.NEWBORN;
   private Optional<Lease> leaseFile = Optional.empty();
@@ -160,7 +163,7 @@ final class SimulatedAgent {
 
   // --- its files ---
 
-  SimulatedStateDisk stateDisk() {
+  StateDisk stateDisk() {
     return stateDisk;
   }
 
@@ -277,5 +280,39 @@ final class SimulatedAgent {
 
   SimulatedHost host() {
     return host;
+  }
+
+  /** The simulated disk that holds an agent's state file. Its writes can hang or fail. */
+  static final class StateDisk {
+
+    private final List<Runnable> waiting = new ArrayList<>();
+    private boolean hangs;
+    private boolean fails;
+
+    void hang(boolean on) {
+      hangs = on;
+      if (!on) {
+        List<Runnable> writes = List.copyOf(waiting);
+        waiting.clear();
+        writes.forEach(Runnable::run);
+      }
+    }
+
+    void fail(boolean on) {
+      fails = on;
+    }
+
+    /**
+     * Writes and syncs a file.
+     *
+     * @param end receives whether the write succeeded, as soon as that is known
+     */
+    void write(Consumer<Boolean> end) {
+      if (hangs) {
+        waiting.add(() -> write(end));
+      } else {
+        end.accept(!fails);
+      }
+    }
   }
 }

@@ -1,10 +1,13 @@
 package dev.primacy.simulation;
 
+import static dev.primacy.core.safeguard.Safeguard.STOP_AT_LEASE_EXPIRY;
+
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.node.AgentAction;
 import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.node.AgentLoop;
 import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.node.Lease;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.LongRunningEffects;
@@ -30,7 +33,7 @@ final class SimulatedAgentProcess {
   private final long life;
   private final AgentLoop loop;
   private final SimulatedServer server;
-  private final SimulatedLeaseWatchdog lease;
+  private final LeaseWatchdog lease;
   private final SimulatedProcess process;
   // Events that arrive while the control thread waits for its disk or its server.
   private final Deque<AgentEvent> inbox = new ArrayDeque<>();
@@ -54,7 +57,7 @@ final class SimulatedAgentProcess {
     this.seen = server.look();
     this.process =
         new SimulatedProcess(world.clock(), world.dice(), world.scenario().pace().step());
-    this.lease = new SimulatedLeaseWatchdog(world, agent, clock, process);
+    this.lease = new LeaseWatchdog(world, agent, clock, process);
     NodeController controller =
         new NodeController(
             agent.node(),
@@ -265,6 +268,59 @@ final class SimulatedAgentProcess {
       if (!shape.equals(said)) {
         said = shape;
         world.trace().say(() -> line);
+      }
+    }
+  }
+
+  /**
+   * The simulated agent's lease watchdog, which runs beside the agent's control thread. It saves
+   * the lease for the next process. When the lease expires, it stops the server, even if the
+   * control thread is blocked.
+   */
+  static final class LeaseWatchdog {
+
+    private static final long AGAIN = 500_000;
+
+    private final World world;
+    private final SimulatedAgent agent;
+    private final SimulatedAgentClock clock;
+    private final SimulatedProcess process;
+    private Optional<Lease> held = Optional.empty();
+
+    LeaseWatchdog(
+        World world, SimulatedAgent agent, SimulatedAgentClock clock, SimulatedProcess process) {
+      this.world = world;
+      this.agent = agent;
+      this.clock = clock;
+      this.process = process;
+    }
+
+    /** Uses {@code lease} from now on. */
+    void keep(Optional<Lease> lease) {
+      held = lease;
+      process.later(
+          world.dice().mostly(world.scenario().fsync(), world.scenario().fsync() * 10),
+          () -> {
+            if (lease.equals(held)) {
+              agent.leaseFile(lease);
+            }
+          });
+      lease.ifPresent(l -> process.later(clock.microsUntil(l.end()), this::endServerIfOver));
+    }
+
+    boolean isOver() {
+      return held.filter(lease -> lease.isOver(clock.now())).isPresent();
+    }
+
+    boolean isMissing() {
+      return held.isEmpty();
+    }
+
+    private void endServerIfOver() {
+      if (isOver() && world.scenario().safeguards().isOn(STOP_AT_LEASE_EXPIRY)) {
+        world.trace().say(() -> "the lease of " + agent.node() + " is over");
+        agent.host().quit();
+        process.later(AGAIN, this::endServerIfOver);
       }
     }
   }

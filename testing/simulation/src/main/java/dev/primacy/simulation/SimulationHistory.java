@@ -12,7 +12,6 @@ import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.Timeline;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
-import dev.primacy.simulation.postgres.SimulatedWalRecordPayload;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -66,7 +65,7 @@ final class SimulationHistory {
   static BitSet commits(@Nullable SimulatedWalRecord wal) {
     BitSet found = new BitSet();
     for (SimulatedWalRecord r = wal; r != null; r = r.parent()) {
-      if (r.content() instanceof SimulatedWalRecordPayload.Commit(long number)) {
+      if (r.content() instanceof SimulatedWalRecord.Payload.Commit(long number)) {
         found.set(Math.toIntExact(number));
       }
     }
@@ -189,7 +188,7 @@ final class SimulationHistory {
 
   private BitSet visible(SimulatedWalRecord wal) {
     for (SimulatedWalRecord r = wal; r != null; r = r.parent()) {
-      if (r.content() instanceof SimulatedWalRecordPayload.Commit(long number)) {
+      if (r.content() instanceof SimulatedWalRecord.Payload.Commit(long number)) {
         positions.put(number, r.position());
       }
     }

@@ -20,7 +20,6 @@ import dev.primacy.simulation.engine.Trace;
 import dev.primacy.simulation.postgres.GlobalObserver;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
-import dev.primacy.simulation.postgres.SimulatedWalRecordPayload;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -153,7 +152,7 @@ final class World implements GlobalObserver {
 
   @Override
   public void acknowledged(SimulatedHost host, SimulatedWalRecord record, boolean asked) {
-    if (record.content() instanceof SimulatedWalRecordPayload.Commit(long number)) {
+    if (record.content() instanceof SimulatedWalRecord.Payload.Commit(long number)) {
       boolean promised = chronicle.acknowledged(host, record, number, asked, clock.micros());
       trace.say(() -> "%s acknowledges %d at %s".formatted(host, number, record.position()));
       invariants.forEach(i -> i.acknowledged(this, host, record, number, promised));

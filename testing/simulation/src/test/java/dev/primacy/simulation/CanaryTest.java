@@ -109,7 +109,7 @@ final class CanaryTest {
   private static boolean isByChance(Safeguard safeguard, SimulationResult result) {
     return !OF_THE_DETECTOR.contains(safeguard)
         && result instanceof SimulationResult.Failed failed
-        && failed.invariant().equals(ServingPrimariesStay.class.getSimpleName());
+        && failed.invariant().equals(Invariants.ServingPrimariesStay.class.getSimpleName());
   }
 
   private static boolean isFound(Safeguard safeguard, SimulationResult result) {

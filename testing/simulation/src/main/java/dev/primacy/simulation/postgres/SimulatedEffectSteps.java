@@ -35,12 +35,10 @@ final class SimulatedEffectSteps {
 
   private final SimulatedHost host;
   private final SimulatedServer server;
-  private final SimulatedCopySteps copying;
 
   SimulatedEffectSteps(SimulatedHost host, SimulatedServer server) {
     this.host = host;
     this.server = server;
-    this.copying = new SimulatedCopySteps(host);
   }
 
   SimulatedEffectAttempt attempt(LocalEffect effect) {
@@ -57,8 +55,8 @@ final class SimulatedEffectSteps {
           case Promote e -> promote(e).stream().map(this::patiently).toList();
           case LoadRule e -> loadRule(e.number(), SimulatedSyncStandbyNames.of(e.rule()));
           case WriteMarker e -> writeMarker(e);
-          case Rewind e -> copying.rewind(e);
-          case Clone e -> copying.copy(e);
+          case Rewind e -> rewind(e);
+          case Clone e -> copy(e);
         };
     Runnable whenGivenUp = effect instanceof Promote ? host::killServer : () -> {};
     return new SimulatedEffectAttempt(name, server, parts, host.pace().polls(), whenGivenUp);
@@ -159,6 +157,10 @@ final class SimulatedEffectSteps {
     });
   }
 
+  /**
+   * A reload ends the WAL receiver only when replay next waits for WAL. While replay is held, the
+   * receiver would go on acknowledging commits. So it is ended directly.
+   */
   private List<Part> detach() {
     return List.of(
         () ->
@@ -305,7 +307,7 @@ final class SimulatedEffectSteps {
         () ->
             onPrimary(primary -> {
               server.loaded(number, names, primary.disk().flushed);
-              primary.commit(new SimulatedWalRecordPayload.Noise(), () -> {});
+              primary.commit(new SimulatedWalRecord.Payload.Noise(), () -> {});
               return Outcome.DONE;
             }));
   }
@@ -322,6 +324,7 @@ final class SimulatedEffectSteps {
             .allMatch(l -> l.loaded().names(l.name()) == names.names(l.name()));
   }
 
+  /** The marker is the barrier of the epoch's first rule, so a local commit is not enough. */
   private List<Part> writeMarker(WriteMarker effect) {
     return List.of(() ->
         onPrimary(primary -> {
@@ -329,7 +332,7 @@ final class SimulatedEffectSteps {
             server.markerUnderWay(effect.epoch());
             long life = primary.life();
             primary.commit(
-                new SimulatedWalRecordPayload.Marker(effect.epoch()),
+                new SimulatedWalRecord.Payload.Marker(effect.epoch()),
                 () -> server.markerAcknowledged(effect.epoch(), life));
             if (host.safeguards().isOff(MARKER_NEEDS_ACKNOWLEDGEMENT)) {
               server.markerAcknowledged(effect.epoch(), life);
@@ -337,6 +340,89 @@ final class SimulatedEffectSteps {
           }
           return Outcome.DONE;
         }));
+  }
+
+  private List<Part> copy(Clone effect) {
+    return List.of(
+        () -> source(effect.source()).isPresent() ? Outcome.DONE : Outcome.FAILED,
+        this::makeWay,
+        () -> Outcome.DONE,
+        () -> {
+          Outcome copied = bring(effect.source(), effect.token());
+          SimulatedDataDirectory copy = host.disk();
+          if (copied == Outcome.DONE && copy != null) {
+            source(effect.source())
+                .ifPresent(from -> from.disk().cloneSlots.put(host.id(), copy.written.end()));
+          }
+          return copied;
+        });
+  }
+
+  /** Deletes the data of an interrupted bootstrap. It contains no acknowledged commit. */
+  private Outcome makeWay() {
+    SimulatedDataDirectory disk = host.disk();
+    if (disk != null && disk.founding) {
+      host.killServer();
+    }
+    return Outcome.DONE;
+  }
+
+  /**
+   * The data directory is moved aside while it is rewound. Only a complete rewind puts it back,
+   * because no server can use the data of an interrupted one.
+   */
+  private List<Part> rewind(Rewind effect) {
+    if (host.disk() == null && host.isHalfRewound()) {
+      return List.of(
+          () -> Outcome.DONE,
+          () -> host.disk() == null ? bring(effect.source(), effect.token()) : Outcome.FAILED);
+    }
+    return List.of(
+        () -> source(effect.source()).isPresent() ? Outcome.DONE : Outcome.FAILED,
+        () ->
+            onDisk(disk -> {
+              if (host.isPrimary() || host.isStubborn()) {
+                return Outcome.FAILED;
+              }
+              host.killServer();
+              return Outcome.DONE;
+            }),
+        () ->
+            onDisk(disk -> {
+              if (host.instance() != null) {
+                return Outcome.FAILED;
+              }
+              host.moveDiskAside();
+              return Outcome.DONE;
+            }),
+        () -> Outcome.DONE,
+        () -> host.disk() == null ? bring(effect.source(), effect.token()) : Outcome.FAILED);
+  }
+
+  /** Copies everything from the source, and adapts the copy to this host. */
+  private Outcome bring(String from, long token) {
+    Optional<SimulatedDataDirectory> source = source(from).map(SimulatedInstance::disk);
+    if (host.instance() != null || source.isEmpty()) {
+      return Outcome.FAILED;
+    }
+    SimulatedDataDirectory copy = source.get().copy();
+    copy.token = OptionalLong.of(token);
+    copy.upstream = Optional.empty();
+    copy.archive = Optional.empty();
+    copy.names = SimulatedSyncStandbyNames.SENTINEL;
+    copy.standbySignal = true;
+    copy.wasPrimary = false;
+    host.disk(copy);
+    return Outcome.DONE;
+  }
+
+  private Optional<SimulatedInstance> source(String address) {
+    return host.near()
+        .at(address)
+        .filter(h -> h != host && host.near().reaches(host, h) && host.near().reaches(h, host))
+        .filter(h -> host.near().isPortOpen(h))
+        .flatMap(SimulatedHost::running)
+        .filter(i -> !i.isFrozen());
   }
 
   private static Outcome until(BooleanSupplier condition) {

@@ -1,5 +1,7 @@
 package dev.primacy.simulation.postgres;
 
+import static dev.primacy.core.safeguard.Safeguard.SENTINEL_RULE_ON_STANDBY;
+
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.engine.Clockwork;
@@ -136,21 +138,21 @@ public final class SimulatedHost {
 
   public void commit(long number, int bytes, Runnable acknowledged) {
     if (instance != null) {
-      instance.commit(new SimulatedWalRecordPayload.Commit(number), bytes, acknowledged);
+      instance.commit(new SimulatedWalRecord.Payload.Commit(number), bytes, acknowledged);
     }
   }
 
   /** Writes {@code bytes} of WAL that contain no commit. */
   public void load(int bytes) {
     if (instance != null) {
-      instance.commit(new SimulatedWalRecordPayload.Noise(), bytes, () -> {});
+      instance.commit(new SimulatedWalRecord.Payload.Noise(), bytes, () -> {});
     }
   }
 
   /** Whether a reader sees the row of this commit. */
   public boolean shows(long number) {
     SimulatedWalRecord at = running().map(SimulatedInstance::visible).orElse(null);
-    while (at != null && !at.content().equals(new SimulatedWalRecordPayload.Commit(number))) {
+    while (at != null && !at.content().equals(new SimulatedWalRecord.Payload.Commit(number))) {
       at = at.parent();
     }
     return at != null;
@@ -276,8 +278,8 @@ public final class SimulatedHost {
   }
 
   /** Actions of people who do not use the agent. */
-  public SimulatedManualOperations byHand() {
-    return new SimulatedManualOperations(this);
+  public ManualOperations byHand() {
+    return new ManualOperations();
   }
 
   // --- its state, as tests and other parts see it ---
@@ -404,5 +406,108 @@ public final class SimulatedHost {
   @Override
   public String toString() {
     return id.name();
+  }
+
+  /** Simulates people who act on a server without its agent, for example with {@code pg_ctl}. */
+  public final class ManualOperations {
+
+    /** Starts the server in the role that its files define. */
+    public void start() {
+      SimulatedDataDirectory disk = disk();
+      if (disk != null && !disk.founding && instance == null && disk.canStart()) {
+        begin(disk.standbySignal);
+      }
+    }
+
+    /** Stops the server in fast mode. */
+    public void stop() {
+      running()
+          .ifPresent(told ->
+              told.whenRunning(() -> {
+                if (told.isRecovering()) {
+                  quit();
+                } else {
+                  told.beginToStop();
+                }
+              }));
+    }
+
+    /** Restarts the server. It waits for the stop as long as an agent's effect would. */
+    public void restart() {
+      running()
+          .ifPresent(before -> {
+            stop();
+            startAfter(before, pace.polls());
+          });
+    }
+
+    private void startAfter(SimulatedInstance before, int polls) {
+      clock.after(
+          pace.step(),
+          () -> {
+            if (instance != before) {
+              start();
+            } else if (polls > 0) {
+              startAfter(before, polls - 1);
+            }
+          });
+    }
+
+    /** Streams under a standby's name, like {@code pg_receivewal --synchronous}. */
+    public void streamAs(String applicationName) {
+      running().ifPresent(i -> i.sync().strangers().add(applicationName));
+    }
+
+    /** Ends a stream that {@link #streamAs} began. */
+    public void endStream(String applicationName) {
+      Optional.ofNullable(instance).ifPresent(i -> i.sync().strangers().remove(applicationName));
+    }
+
+    /** Hides the data directory of a server that is down, like a volume that is mounted late. */
+    public void mountAfter(long micros) {
+      SimulatedDataDirectory disk = disk();
+      if (disk != null && !disk.founding && instance == null) {
+        disk.mountedAt = clock.micros() + micros;
+      }
+    }
+
+    /** Whether there are data that {@link #mountAfter} still hides. */
+    public boolean isUnmounted() {
+      return hasData() && disk() == null;
+    }
+
+    /**
+     * Changes a setting that Primacy owns, and reloads. A standby loses its upstream. A primary
+     * gets {@code synchronous_commit = off}, or waits for a standby that does not exist.
+     */
+    public void changeSetting() {
+      running()
+          .filter(i -> !i.isFrozen())
+          .ifPresent(server -> {
+            if (server.isRecovering()) {
+              server.disk().upstream = Optional.empty();
+            } else if (dice.chance(0.5)) {
+              server.disk().synchronousCommit = false;
+            } else {
+              server.disk().names = SimulatedSyncStandbyNames.SENTINEL;
+            }
+            server.reload();
+          });
+    }
+
+    /**
+     * Promotes a standby. A former primary that was restarted by hand is left out until its agent
+     * has looked at it: with its old durability rule, it would acknowledge commits that no manager
+     * knows of. That is a known gap.
+     */
+    public void promote() {
+      running()
+          .filter(SimulatedInstance::isRecovering)
+          .filter(i -> !i.isFrozen())
+          .filter(i ->
+              safeguards.isOff(SENTINEL_RULE_ON_STANDBY)
+                  || i.disk().names.equals(SimulatedSyncStandbyNames.SENTINEL))
+          .ifPresent(i -> i.recovery().promoteByHand());
+    }
   }
 }

@@ -110,7 +110,7 @@ final class SimulatedInstance {
     if (!stopping) {
       stopping = true;
       disk.written =
-          disk.written.followedBy(new SimulatedWalRecordPayload.Noise(), disk.written.timeline());
+          disk.written.followedBy(new SimulatedWalRecord.Payload.Noise(), disk.written.timeline());
       disk.flushed = disk.written;
       links.forEach(SimulatedReplicationConnection::ship);
       endWhenAllIsSent();
@@ -141,11 +141,11 @@ final class SimulatedInstance {
         .allMatch(l -> l.flushed() >= disk.flushed.end());
   }
 
-  void commit(SimulatedWalRecordPayload content, Runnable acknowledged) {
+  void commit(SimulatedWalRecord.Payload content, Runnable acknowledged) {
     commit(content, SimulatedWalRecord.BYTES, acknowledged);
   }
 
-  void commit(SimulatedWalRecordPayload content, int bytes, Runnable acknowledged) {
+  void commit(SimulatedWalRecord.Payload content, int bytes, Runnable acknowledged) {
     if (stopping) {
       return;
     }
@@ -187,7 +187,7 @@ final class SimulatedInstance {
     recovery.endReceiver();
     Timeline timeline = disk.timelineAfterPromotion(host.dice(), host.safeguards());
     SimulatedWalRecord first =
-        disk.written.followedBy(new SimulatedWalRecordPayload.Promotion(), timeline);
+        disk.written.followedBy(new SimulatedWalRecord.Payload.Promotion(), timeline);
     disk.written = first;
     disk.flushed = first;
     disk.histories.put(timeline.number(), new SimulatedDataDirectory.HistoryFile(first.lineage()));

@@ -12,7 +12,7 @@ final class SimulatedStartupProcess {
 
   private final SimulatedInstance server;
   private final SimulatedDataDirectory disk;
-  private final SimulatedArchiveRestore restoring;
+  private final ArchiveRestore restoring;
 
   private boolean promoting;
   private boolean replaying;
@@ -25,7 +25,7 @@ final class SimulatedStartupProcess {
   SimulatedStartupProcess(SimulatedInstance server, SimulatedWalRecord from) {
     this.server = server;
     this.disk = server.disk();
-    this.restoring = new SimulatedArchiveRestore(server);
+    this.restoring = new ArchiveRestore(server);
     this.replayed = from;
     disk.hold = disk.hold.afterRestart();
   }
@@ -207,5 +207,44 @@ final class SimulatedStartupProcess {
   /** The same as {@code greatest(receive, replay)} in SQL. */
   SimulatedWalRecord seenEnd() {
     return receivedSince ? disk.flushed : replayed;
+  }
+
+  /**
+   * Simulates how a standby's startup process restores WAL from an archive, if the standby has one.
+   */
+  private static final class ArchiveRestore {
+
+    private final SimulatedInstance standby;
+    private boolean underWay;
+
+    ArchiveRestore(SimulatedInstance standby) {
+      this.standby = standby;
+    }
+
+    /**
+     * Whether a restore command is running. It ends in its own time, even if the settings have
+     * changed.
+     */
+    boolean isUnderWay() {
+      return underWay;
+    }
+
+    void begin() {
+      if (!underWay) {
+        standby.disk().archive.ifPresent(this::ask);
+      }
+    }
+
+    private void ask(SimulatedArchive archive) {
+      Optional<SimulatedWalRecord> more = archive.beyond(standby.disk().flushed);
+      underWay = more.isPresent() && archive.isStalled();
+      if (underWay) {
+        standby.later(standby.pace().retry(), () -> ask(archive));
+      } else if (more.isPresent()) {
+        standby.recovery().restored(more.get());
+      } else {
+        standby.later(standby.pace().retry(), standby.recovery()::receiveSoon);
+      }
+    }
   }
 }

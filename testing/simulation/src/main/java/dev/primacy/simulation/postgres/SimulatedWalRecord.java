@@ -5,8 +5,8 @@ import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.Timeline;
-import dev.primacy.simulation.postgres.SimulatedWalRecordPayload.Initial;
-import dev.primacy.simulation.postgres.SimulatedWalRecordPayload.Marker;
+import dev.primacy.simulation.postgres.SimulatedWalRecord.Payload.Initial;
+import dev.primacy.simulation.postgres.SimulatedWalRecord.Payload.Marker;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,14 +22,14 @@ public final class SimulatedWalRecord {
   public static final int BYTES = 96;
 
   private final @Nullable SimulatedWalRecord parent;
-  private final SimulatedWalRecordPayload content;
+  private final Payload content;
   private final Position position;
   private final Lineage lineage;
   private final Epoch marker;
 
   private SimulatedWalRecord(
       @Nullable SimulatedWalRecord parent,
-      SimulatedWalRecordPayload content,
+      Payload content,
       Position position,
       Lineage lineage,
       Epoch marker) {
@@ -46,11 +46,11 @@ public final class SimulatedWalRecord {
   }
 
   /** Returns the next record. It begins a new timeline if {@code timeline} is another one. */
-  SimulatedWalRecord followedBy(SimulatedWalRecordPayload next, Timeline timeline) {
+  SimulatedWalRecord followedBy(Payload next, Timeline timeline) {
     return followedBy(next, timeline, BYTES);
   }
 
-  SimulatedWalRecord followedBy(SimulatedWalRecordPayload next, Timeline timeline, int bytes) {
+  SimulatedWalRecord followedBy(Payload next, Timeline timeline, int bytes) {
     Lsn end = new Lsn(end() + bytes);
     Lineage line =
         timeline.equals(timeline()) ? lineage : lineage.forkedAt(position.lsn(), timeline);
@@ -62,7 +62,7 @@ public final class SimulatedWalRecord {
     return parent;
   }
 
-  public SimulatedWalRecordPayload content() {
+  public Payload content() {
     return content;
   }
 
@@ -156,5 +156,27 @@ public final class SimulatedWalRecord {
   @Override
   public String toString() {
     return content + "@" + position;
+  }
+
+  /** The content of one simulated WAL record. */
+  public sealed interface Payload {
+
+    /** The first record of a data directory. */
+    record Initial() implements Payload {}
+
+    /** A client's commit, with a number that is unique in the run. */
+    record Commit(long number) implements Payload {}
+
+    /** The epoch marker: a new row in {@code primacy.epoch}. */
+    record Marker(Epoch epoch) implements Payload {}
+
+    /** The end of recovery: the first record of a new timeline. */
+    record Promotion() implements Payload {}
+
+    /**
+     * A record that the protocol ignores: a checkpoint, or the small commit that wakes the
+     * walsenders.
+     */
+    record Noise() implements Payload {}
   }
 }
