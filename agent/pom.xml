@@ -97,10 +97,6 @@
     <plugins>
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
-        <configuration>
-          <!-- These tests mostly wait for PostgreSQL, and most other modules wait for them. -->
-          <forkCount>2</forkCount>
-        </configuration>
       </plugin>
     </plugins>
   </build>
@@ -112,6 +108,10 @@
         <plugins>
           <plugin>
             <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <!-- These tests mostly wait for PostgreSQL, and most other modules wait for them. -->
+              <forkCount>2</forkCount>
+            </configuration>
             <executions>
               <execution>
                 <id>contract tests on the newest PostgreSQL</id>
@@ -120,6 +120,7 @@
                   <goal>verify</goal>
                 </goals>
                 <configuration>
+                  <forkCount>3</forkCount>
                   <includes>
                     <include>**/*ContractIT.java</include>
                     <include>**/WholeRecordsIT.java</include>

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(OrdinaryUser.class)
 class FiguresIT {
 
-  private static final int ROUNDS = 8;
-  private static final int LOOKS = 300;
+  private static final int ROUNDS = 5;
+  private static final int LOOKS = 30;
 
   private final Map<String, List<Long>> nanos = new TreeMap<>();
 

@@ -7,6 +7,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.Libc;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,9 +39,12 @@ public final class OrdinaryUser implements BeforeAllCallback, InvocationIntercep
   private static final Duration LIMIT = Duration.ofMinutes(10);
   private static final boolean SWITCH = Libc.isRoot();
 
+  // Not in JUnit's root store: with several forks, Maven closes that after each class.
+  private static @Nullable Jvm shared;
+
   private Map<String, String> results = Map.of();
 
-  private record Jvm(Process process, Path copies) implements AutoCloseable {
+  private record Jvm(Process process, Path copies) {
     static Jvm start() throws IOException {
       Path copies = Files.createTempDirectory("primacy-it");
       Files.setPosixFilePermissions(copies, PosixFilePermissions.fromString("rwxrwxrwx"));
@@ -68,26 +72,30 @@ public final class OrdinaryUser implements BeforeAllCallback, InvocationIntercep
       }
     }
 
-    @Override
-    public void close() throws IOException {
+    void stop() {
       process.destroy();
       process.onExit().join();
-      DurableFiles.deleteTree(copies);
+      try {
+        DurableFiles.deleteTree(copies);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
     }
   }
 
   @Override
   public void beforeAll(ExtensionContext context) throws IOException {
-    if (!SWITCH) {
-      return;
+    if (SWITCH) {
+      results = jvm().run(selection(context.getRequiredTestClass()));
     }
-    ExtensionContext.Store store = context.getRoot().getStore(ExtensionContext.Namespace.GLOBAL);
-    Jvm jvm = store.get(Jvm.class, Jvm.class);
-    if (jvm == null || !jvm.process().isAlive()) {
-      jvm = Jvm.start();
-      store.put(Jvm.class, jvm);
+  }
+
+  private static synchronized Jvm jvm() throws IOException {
+    if (shared == null || !shared.process().isAlive()) {
+      shared = Jvm.start();
+      Runtime.getRuntime().addShutdownHook(new Thread(shared::stop));
     }
-    results = jvm.run(selection(context.getRequiredTestClass()));
+    return shared;
   }
 
   private static List<String> command(Path copies) throws IOException {

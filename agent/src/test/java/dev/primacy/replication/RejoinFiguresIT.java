@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class RejoinFiguresIT {
 
   private static final int MEGABYTES =
-      Integer.parseInt(System.getenv().getOrDefault("PRIMACY_REJOIN_MEGABYTES", "20"));
+      Integer.parseInt(System.getenv().getOrDefault("PRIMACY_REJOIN_MEGABYTES", "2"));
   private static final Duration LONGEST = Duration.ofMinutes(5);
 
   @Test

@@ -172,10 +172,11 @@ final class TestCluster implements AutoCloseable {
     next.does(new Detach());
   }
 
+  /** Asks less often the longer it waits, because most questions cost the server a process. */
   static ConditionFactory await() {
     return Awaitility.await()
         .atMost(PATIENCE)
-        .pollInterval(Duration.ofMillis(2))
+        .pollInterval((polls, _) -> Duration.ofMillis(Math.clamp(polls / 5, 2, 25)))
         .pollDelay(Duration.ZERO);
   }
 

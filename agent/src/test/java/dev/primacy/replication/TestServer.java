@@ -2,6 +2,7 @@ package dev.primacy.replication;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.primacy.core.TestPorts;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.SyncStandbyGrant;

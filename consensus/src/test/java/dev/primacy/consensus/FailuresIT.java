@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,6 +25,7 @@ final class FailuresIT {
   @TempDir private Path directory;
 
   @Test
+  @Tag("basic")
   void whenTheLeaderGoesAnotherLeadsAndNothingIsLost() throws IOException {
     try (TestGroup group = TestGroup.of(directory, 3).startAll()) {
       group.add(5);

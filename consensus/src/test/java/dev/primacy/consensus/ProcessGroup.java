@@ -3,10 +3,9 @@ package dev.primacy.consensus;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.core.TestPorts;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,15 +66,11 @@ final class ProcessGroup implements AutoCloseable {
    */
   static ProcessGroup of(Path root, int size, Duration timeout) throws IOException {
     ProcessGroup group = new ProcessGroup(root, timeout);
-    List<ServerSocket> taken = new ArrayList<>();
     for (int i = 1; i <= size; i++) {
-      ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-      taken.add(socket);
-      group.addresses.put("m" + i, "127.0.0.1:" + socket.getLocalPort());
+
+      group.addresses.put("m" + i, "127.0.0.1:" + TestPorts.reserve());
     }
-    for (ServerSocket socket : taken) {
-      socket.close();
-    }
+
     for (String id : group.addresses.keySet()) {
       group.start(id);
     }

@@ -26,7 +26,7 @@ final class RestartIT {
       group.addOnes(4500);
       awaitPurge(group, group.leader(), 0);
       group.awaitState(4500);
-      group.members().forEach(member -> group.stop(member.id().name()));
+      group.stopAll();
       assertThat(snapshots(group, "m1")).isNotEmpty();
 
       group.startAll(WORDY);

@@ -3,10 +3,9 @@ package dev.primacy.consensus;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.consensus.RaftDirectory.Opening;
+import dev.primacy.core.TestPorts;
 import dev.primacy.core.cluster.ManagerId;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,6 +18,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -35,6 +35,8 @@ final class TestGroup implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofSeconds(20);
 
   private static final long FOUNDING = 4711;
+  // So few that even a busy machine answers the last one in time.
+  private static final int BATCH = 20;
 
   private final Path root;
   private final List<Member> members;
@@ -52,17 +54,13 @@ final class TestGroup implements AutoCloseable {
 
   static TestGroup of(Path root, int size) throws IOException {
     List<Member> members = new ArrayList<>();
-    List<ServerSocket> taken = new ArrayList<>();
     for (int i = 1; i <= size; i++) {
-      ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-      taken.add(socket);
+
       members.add(
           Member.first(
-              new ManagerId("m" + i), "127.0.0.1:" + socket.getLocalPort(), "m" + i + ":7400"));
+              new ManagerId("m" + i), "127.0.0.1:" + TestPorts.reserve(), "m" + i + ":7400"));
     }
-    for (ServerSocket socket : taken) {
-      socket.close();
-    }
+
     return new TestGroup(root, members);
   }
 
@@ -154,12 +152,9 @@ final class TestGroup implements AutoCloseable {
         new Member(new ManagerId(id), incarnation, member(id).address(), member(id).api()));
   }
 
-  /** Starts a member with a new name, on a port that is free now. */
+  /** Starts a member with a new name. */
   Member startAnother(String id) throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      joined.add(
-          new Member(new ManagerId(id), 99, "127.0.0.1:" + socket.getLocalPort(), id + ":7400"));
-    }
+    joined.add(new Member(new ManagerId(id), 99, "127.0.0.1:" + TestPorts.reserve(), id + ":7400"));
     return startNewcomer(joined.getLast());
   }
 
@@ -265,9 +260,9 @@ final class TestGroup implements AutoCloseable {
 
   void addOnes(int count) {
     RatisLog<Long, Long, Boolean> log = get(leader()).log();
-    for (int i = 0; i < count; i += 100) {
+    for (int i = 0; i < count; i += BATCH) {
       List<CompletionStage<SubmissionResult<Boolean>>> answers = new ArrayList<>();
-      for (int j = i; j < Math.min(count, i + 100); j++) {
+      for (int j = i; j < Math.min(count, i + BATCH); j++) {
         answers.add(log.submit(1L));
       }
       for (CompletionStage<SubmissionResult<Boolean>> answer : answers) {
@@ -299,8 +294,19 @@ final class TestGroup implements AutoCloseable {
     }
   }
 
+  /** Stops them at the same time, because each takes two seconds to end Netty's threads. */
+  void stopAll() {
+    List<CompletableFuture<Void>> stops =
+        running.values().stream()
+            .map(member ->
+                CompletableFuture.runAsync(member.log()::close, Thread::startVirtualThread))
+            .toList();
+    running.clear();
+    stops.forEach(CompletableFuture::join);
+  }
+
   @Override
   public void close() {
-    List.copyOf(running.keySet()).forEach(this::stop);
+    stopAll();
   }
 }

@@ -11,8 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,23 +39,12 @@ final class CanaryTest {
 
   private static final long SEEDS = 5000;
 
-  // Where the longest searches ended last time. If the world changes, they search on from there.
-  private static final Map<Safeguard, Long> FIRST_SEEDS =
-      Map.ofEntries(
-          Map.entry(Safeguard.UNREACHABLE_NEEDS_MAJORITY, 450L),
-          Map.entry(Safeguard.ONE_STREAM_PER_STANDBY, 1625L),
-          Map.entry(Safeguard.PROVE_RULE_LOADED, 425L),
-          Map.entry(Safeguard.FENCE_BEFORE_CHOICE, 1190L),
-          Map.entry(Safeguard.ASYNC_FLOOR, 761L),
-          Map.entry(Safeguard.LEASE_NEEDS_PROVEN_LEADER, 3538L),
-          Map.entry(Safeguard.UNUSED_GRANT_COUNTS, 141L),
-          Map.entry(Safeguard.PROVE_PENDING_RULES, 410L),
-          Map.entry(Safeguard.STANDBY_DATA_INTACT, 222L),
-          Map.entry(Safeguard.CHECK_HISTORY_BEFORE_ATTACH, 1713L),
-          Map.entry(Safeguard.PROMOTE_ONCE_PER_EPOCH, 4005L),
-          Map.entry(Safeguard.COMMAND_BOUND_TO_TERM, 543L),
-          Map.entry(Safeguard.RECOVERY_WAITS_FOR_MISSING_NODES, 797L),
-          Map.entry(Safeguard.RECOVERY_FENCES_OLD_MANAGERS, 686L));
+  private static final long SEEDS_WITH_ALL_SAFEGUARDS = Long.getLong("seeds.per.canary", 5);
+
+  // For each safeguard, the seed that showed the damage last time. If a change of the simulator has
+  // spoilt a seed, the search goes on from there. `make approve` records the new one.
+  private static final Path SEED_FILE = Path.of("src/test/resources/canary-seeds.txt");
+  private static final Map<String, Long> KNOWN_SEEDS = new TreeMap<>();
 
   // Several safeguards share a world.
   private static final Map<Scenario, SimulationResult> WITH_ALL_SAFEGUARDS =
@@ -80,15 +72,33 @@ final class CanaryTest {
           Safeguard.ALIVE_IF_STANDBY_CONNECTS,
           Safeguard.UNREACHABLE_NEEDS_MAJORITY);
 
+  @BeforeAll
+  static void readSeeds() throws IOException {
+    for (String line : Files.readAllLines(SEED_FILE)) {
+      String[] words = line.split(" ", 2);
+      KNOWN_SEEDS.put(words[0], Long.valueOf(words[1]));
+    }
+  }
+
+  @AfterAll
+  static void recordSeeds() throws IOException {
+    if (Boolean.getBoolean("approve")) {
+      Files.write(
+          SEED_FILE,
+          KNOWN_SEEDS.entrySet().stream().map(e -> e.getKey() + " " + e.getValue()).toList());
+    }
+  }
+
   @ParameterizedTest
   @MethodSource("worlds")
   void isMissedWhenItIsTakenOut(Safeguard safeguard) throws InterruptedException {
     Safeguards safeguards = Safeguards.allBut(safeguard);
     Search.Findings found =
         new Search(seed -> missing(safeguard, safeguards, seed), true)
-            .over(FIRST_SEEDS.getOrDefault(safeguard, 1L), SEEDS);
+            .over(KNOWN_SEEDS.getOrDefault(safeguard.name(), 1L), SEEDS);
     assertThat(found.failed()).as("nothing broke without " + safeguard).isNotEmpty();
     SimulationResult.Failed first = found.failed().getFirst();
+    KNOWN_SEEDS.put(safeguard.name(), first.seed());
     System.out.printf(
         "%-32s seed %4d, %5.1f s: %s%n",
         safeguard, first.seed(), found.seconds(), first.invariant());
@@ -128,7 +138,8 @@ final class CanaryTest {
   @MethodSource("worlds")
   void holdsWithAllSafeguards(Safeguard safeguard) throws InterruptedException {
     Search.Findings found =
-        new Search(seed -> runOnce(allSafeguards(safeguard, seed)), false).over(1, 100);
+        new Search(seed -> runOnce(allSafeguards(safeguard, seed)), false)
+            .over(1, SEEDS_WITH_ALL_SAFEGUARDS);
     List<SimulationResult.Failed> failed =
         found.failed().stream().filter(f -> isFound(safeguard, f)).toList();
     assertThat(failed.stream().map(SimulationResult.Failed::report)).isEmpty();

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member that has lost its directory comes back as another one, while the group goes on. */
-final class ReplaceMemberTest {
+final class ReplaceMemberIT {
 
   @TempDir private Path root;
   private TestGroup group;

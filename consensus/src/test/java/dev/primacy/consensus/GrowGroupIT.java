@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members with new names enter a group, and old ones leave it for good. */
-final class GrowGroupTest {
+final class GrowGroupIT {
 
   @TempDir private Path root;
   private TestGroup group;

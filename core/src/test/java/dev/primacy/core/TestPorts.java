@@ -1,4 +1,4 @@
-package dev.primacy.replication;
+package dev.primacy.core;
 
 import java.io.IOException;
 import java.net.BindException;
@@ -10,9 +10,9 @@ import java.util.List;
 
 /**
  * Gives each test server a port that stays free while the server is stopped. The kernel assigns
- * only higher ports by itself. Other JVMs of this module skip a port whose UDP twin is bound.
+ * only higher ports by itself. Other JVMs skip a port whose UDP twin is bound.
  */
-final class TestPorts {
+public final class TestPorts {
 
   private static final int HIGHEST = 32_767;
   private static final List<DatagramSocket> RESERVED = new ArrayList<>();
@@ -21,7 +21,7 @@ final class TestPorts {
   private TestPorts() {}
 
   /** Returns a port on loopback, and reserves it until this JVM ends. */
-  static synchronized int reserve() throws IOException {
+  public static synchronized int reserve() throws IOException {
     InetAddress loopback = InetAddress.getLoopbackAddress();
     while (next <= HIGHEST) {
       int port = next++;
