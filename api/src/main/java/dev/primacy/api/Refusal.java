@@ -6,6 +6,7 @@ import com.google.rpc.ErrorInfo;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
+import java.net.ConnectException;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
@@ -113,6 +114,15 @@ public record Refusal(Reason reason, String message, Map<String, String> details
             .map(info ->
                 new Refusal(
                     Reason.named(info.getReason()), status.getMessage(), info.getMetadataMap()));
+  }
+
+  /**
+   * Whether a call that failed without a refusal has certainly had no effect: there was no
+   * connection, or the manager does not serve the rpc.
+   */
+  public static boolean wasNotDelivered(StatusRuntimeException failure) {
+    return failure.getCause() instanceof ConnectException
+        || failure.getStatus().getCode() == Status.Code.UNIMPLEMENTED;
   }
 
   private static Optional<ErrorInfo> info(Any detail) {

@@ -15,6 +15,7 @@ import dev.primacy.api.v1.MaintenanceProto;
 import dev.primacy.api.v1.ManagerProto;
 import dev.primacy.api.v1.OperationProto;
 import dev.primacy.api.v1.OperatorProto;
+import dev.primacy.api.v1.OptionsProto;
 import dev.primacy.api.v1.PolicyProto;
 import dev.primacy.api.v1.PoolerProto;
 import dev.primacy.api.v1.RecoveryProto;
@@ -44,6 +45,7 @@ class WireCompatibilityTest {
         OperationProto.getDescriptor(),
         FailoverProto.getDescriptor(),
         OperatorProto.getDescriptor(),
+        OptionsProto.getDescriptor(),
         ManagerProto.getDescriptor(),
         RecoveryProto.getDescriptor(),
         PolicyProto.getDescriptor(),

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -35,15 +34,11 @@ final class ClusterCommand implements Runnable {
   /** Registers a new cluster with the managers, so that its agents can join. */
   @Command(
       name = "create",
-      mixinStandardHelpOptions = true,
       description = {
         "Registers a new cluster with the managers, so that its agents can join.",
         "The first agent with an empty data directory creates the database; the others clone it."
       })
-  static final class Create implements Runnable {
-
-    @Mixin private RemoteOptions remote;
-    @Mixin private RemoteOptions.OutputOption output;
+  static final class Create extends FormattedCommand {
 
     @Parameters(
         paramLabel = "NAME",
@@ -107,8 +102,6 @@ final class ClusterCommand implements Runnable {
         })
     private @Nullable Integer maxFailovers;
 
-    private final CommandContext shell;
-
     /** What a primary without synchronous standbys does when no manager answers. */
     enum OnManagersLost {
       keep,
@@ -116,13 +109,11 @@ final class ClusterCommand implements Runnable {
     }
 
     Create(CommandContext shell) {
-      this.shell = shell;
-      this.remote = new RemoteOptions(shell);
-      this.output = new RemoteOptions.OutputOption();
+      super(shell);
     }
 
     @Override
-    public void run() {
+    void checkArguments() {
       if (!Names.isName(name)) {
         throw new CommandFailure(
             Exit.USAGE,
@@ -158,20 +149,22 @@ final class ClusterCommand implements Runnable {
             Exit.USAGE,
             "--isolation-limit must be at least %d seconds, or 0 for no limit".formatted(shortest));
       }
+    }
+
+    @Override
+    void run(ManagerClient managers) {
       CreateClusterRequest.Builder request =
           CreateClusterRequest.newBuilder()
               .setCluster(name)
               .setAsync(async)
               .setMaxDataLossBytes(maxDataLoss)
-              .setLeaseWithoutWatchdog(stops)
+              .setLeaseWithoutWatchdog(onManagersLost == OnManagersLost.stop)
               .setMaxFailovers(maxFailovers == null ? 0 : maxFailovers);
       if (isolationLimit != null) {
         request.setIsolationLimitMillis(Duration.ofSeconds(isolationLimit).toMillis());
       }
-      try (ManagerClient managers = remote.connect()) {
-        CreateClusterResponse created = managers.order(o -> o.createCluster(request.build()));
-        shell.out().println(output.format().text(created, () -> List.of(sentence(created))));
-      }
+      CreateClusterResponse created = managers.order(o -> o.createCluster(request.build()));
+      print(created, () -> List.of(sentence(created)));
     }
 
     private static String sentence(CreateClusterResponse created) {

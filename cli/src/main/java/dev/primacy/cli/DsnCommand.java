@@ -1,6 +1,7 @@
 package dev.primacy.cli;
 
 import dev.primacy.api.v1.Topology;
+import dev.primacy.cli.RemoteOptions.ClusterParameter;
 import dev.primacy.localcluster.PlaygroundDiscoveryFile;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ConnectionString;
@@ -14,12 +15,10 @@ import picocli.CommandLine.Option;
 /** The {@code dsn} command: prints a connection string that always reaches the current primary. */
 @Command(
     name = "dsn",
-    mixinStandardHelpOptions = true,
     description = "Prints a connection string that always reaches the current primary.")
-final class DsnCommand implements Runnable {
+final class DsnCommand extends RemoteCommand {
 
-  @Mixin private RemoteOptions remote;
-  @Mixin private RemoteOptions.ClusterParameter cluster;
+  @Mixin private final ClusterParameter cluster = new ClusterParameter();
 
   /** The drivers, each with its own form of a connection string. */
   enum Driver {
@@ -40,32 +39,25 @@ final class DsnCommand implements Runnable {
   @Option(names = "--database", paramLabel = "NAME", description = "The database to connect to.")
   private String database = "";
 
-  private final CommandContext shell;
-
   DsnCommand(CommandContext shell) {
-    this.shell = shell;
-    this.remote = new RemoteOptions(shell);
-    this.cluster = new RemoteOptions.ClusterParameter();
+    super(shell);
   }
 
   @Override
-  public void run() {
-    try (ManagerClient managers = remote.connect()) {
-      Topology topology = managers.cluster(cluster.name());
-      if (topology.getNodesCount() == 0) {
-        throw new CommandFailure(
-            Exit.FAILED,
-            "cluster %s has no node yet; start its agents: primacy agent"
-                .formatted(topology.getCluster()));
-      }
-      ConnectionString dsn = ConnectionString.of(topology);
-      ConnectionString login = remote.playground().map(marker -> loggedIn(dsn, marker)).orElse(dsn);
-      shell
-          .out()
-          .println(
-              text(
-                  database.isEmpty() ? login : login.as(login.user(), database, login.password())));
+  void run(ManagerClient managers) {
+    Topology topology = managers.cluster(cluster.name());
+    if (topology.getNodesCount() == 0) {
+      throw new CommandFailure(
+          Exit.FAILED,
+          "cluster %s has no node yet; start its agents: primacy agent"
+              .formatted(topology.getCluster()));
     }
+    ConnectionString dsn = ConnectionString.of(topology);
+    ConnectionString login = remote.playground().map(marker -> loggedIn(dsn, marker)).orElse(dsn);
+    shell
+        .out()
+        .println(
+            text(database.isEmpty() ? login : login.as(login.user(), database, login.password())));
   }
 
   private String text(ConnectionString dsn) {

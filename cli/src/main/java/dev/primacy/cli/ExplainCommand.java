@@ -11,7 +11,6 @@ import dev.primacy.operatorclient.ManagerClient;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -21,13 +20,9 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "explain",
-    mixinStandardHelpOptions = true,
     description =
         "Shows why the primary changed, with all evidence, and what the managers wait for now.")
-final class ExplainCommand implements Runnable {
-
-  @Mixin private RemoteOptions remote;
-  @Mixin private RemoteOptions.OutputOption output;
+final class ExplainCommand extends FormattedCommand {
 
   @Parameters(
       arity = "0..1",
@@ -41,33 +36,24 @@ final class ExplainCommand implements Runnable {
       description = "The cluster's name. Needed only if there are several.")
   private @Nullable String cluster;
 
-  private final CommandContext shell;
-
   ExplainCommand(CommandContext shell) {
-    this.shell = shell;
-    this.remote = new RemoteOptions(shell);
-    this.output = new RemoteOptions.OutputOption();
+    super(shell);
   }
 
   @Override
-  public void run() {
-    try (ManagerClient managers = remote.connect()) {
-      String name = managers.cluster(Optional.ofNullable(cluster)).getCluster();
-      StatusRequest ofCluster = StatusRequest.newBuilder().setCluster(name).build();
-      StatusResponse status = managers.leader(operator -> operator.status(ofCluster));
-      ExplainRequest request =
-          ExplainRequest.newBuilder().setCluster(name).setOperation(operation).build();
-      ExplainResponse answer = managers.leader(operator -> operator.explain(request));
-      if (operation != 0 && !answer.hasOperation()) {
-        throw new CommandFailure(
-            Exit.FAILED,
-            "the managers have no operation %1$d of %2$s; to list all: primacy history %2$s"
-                .formatted(operation, answer.getCluster()));
-      }
-      shell
-          .out()
-          .println(
-              output.format().text(answer, () -> ExplainText.of(answer, status, remote.style())));
+  void run(ManagerClient managers) {
+    String name = managers.cluster(Optional.ofNullable(cluster)).getCluster();
+    StatusRequest ofCluster = StatusRequest.newBuilder().setCluster(name).build();
+    StatusResponse status = managers.leader(operator -> operator.status(ofCluster));
+    ExplainRequest request =
+        ExplainRequest.newBuilder().setCluster(name).setOperation(operation).build();
+    ExplainResponse answer = managers.leader(operator -> operator.explain(request));
+    if (operation != 0 && !answer.hasOperation()) {
+      throw new CommandFailure(
+          Exit.FAILED,
+          "the managers have no operation %1$d of %2$s; to list all: primacy history %2$s"
+              .formatted(operation, answer.getCluster()));
     }
+    print(answer, () -> ExplainText.of(answer, status, remote.style()));
   }
 }

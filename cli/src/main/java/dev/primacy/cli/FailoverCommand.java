@@ -6,6 +6,7 @@ import dev.primacy.api.v1.FailoverResponse;
 import dev.primacy.api.v1.Fencing;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
+import dev.primacy.cli.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.output.ForcedFailoverText;
 import dev.primacy.core.decision.OperatorStatement;
 import dev.primacy.operatorclient.CommandFailure;
@@ -21,18 +22,15 @@ import picocli.CommandLine.Option;
 /** The {@code failover} command: forces a failover when there is no automatic one. */
 @Command(
     name = "failover",
-    mixinStandardHelpOptions = true,
     description = {
       "Makes a node primary when there is no automatic failover.",
       "If the managers cannot prove that this is safe, they tell you what to confirm:"
           + " --accept-data-loss, --primary-is-down, or both. They record it with your name.",
       "To replace a healthy primary, use `primacy switchover`."
     })
-final class FailoverCommand implements Runnable {
+final class FailoverCommand extends FormattedCommand {
 
-  @Mixin private RemoteOptions remote;
-  @Mixin private RemoteOptions.OutputOption output;
-  @Mixin private RemoteOptions.ClusterParameter cluster;
+  @Mixin private final ClusterParameter cluster = new ClusterParameter();
 
   @Option(names = "--to", required = true, paramLabel = "NODE", description = "The new primary.")
   private String to = "";
@@ -71,37 +69,34 @@ final class FailoverCommand implements Runnable {
               + " ${DEFAULT-VALUE}.")
   private int wait;
 
-  private final CommandContext shell;
-
   FailoverCommand(CommandContext shell) {
-    this.shell = shell;
-    this.remote = new RemoteOptions(shell);
-    this.output = new RemoteOptions.OutputOption();
-    this.cluster = new RemoteOptions.ClusterParameter();
+    super(shell);
   }
 
   @Override
-  public void run() {
+  void checkArguments() {
     if (acceptedBytes != null && acceptedBytes < 0) {
       throw new CommandFailure(Exit.USAGE, "--accept-data-loss must be 0 or more bytes");
     }
-    try (ManagerClient managers = remote.connect()) {
-      String name = cluster.nameFrom(managers);
-      FailoverResponse plan = order(managers, name, true);
-      if (plan.getFrom().equals(plan.getTo()) && plan.getFindingsCount() == 0) {
-        shell.out().println(plan.getTo() + " is already primary; nothing was done");
-        return;
-      }
-      boolean ready = isPossible(plan) && isStated(plan);
-      if (dryRun || !ready) {
-        shell.out().println(output.format().text(plan, () -> ForcedFailoverText.of(name, plan)));
-      }
-      if (!ready) {
-        throw new CommandFailure(Exit.FAILED, refusal(name, plan));
-      }
-      if (!dryRun) {
-        carryOut(managers, name, plan);
-      }
+  }
+
+  @Override
+  void run(ManagerClient managers) {
+    String name = cluster.nameFrom(managers);
+    FailoverResponse plan = order(managers, name, true);
+    if (plan.getFrom().equals(plan.getTo()) && plan.getFindingsCount() == 0) {
+      shell.out().println(plan.getTo() + " is already primary; nothing was done");
+      return;
+    }
+    boolean ready = isPossible(plan) && isStated(plan);
+    if (dryRun || !ready) {
+      print(plan, () -> ForcedFailoverText.of(name, plan));
+    }
+    if (!ready) {
+      throw new CommandFailure(Exit.FAILED, refusal(name, plan));
+    }
+    if (!dryRun) {
+      carryOut(managers, name, plan);
     }
   }
 
@@ -156,9 +151,7 @@ final class FailoverCommand implements Runnable {
         shell, yes, "Make %s primary instead of %s?".formatted(plan.getTo(), plan.getFrom()));
     FailoverResponse ordered = order(managers, name, false);
     if (ordered.getOperation() == 0) {
-      shell
-          .out()
-          .println(output.format().text(ordered, () -> ForcedFailoverText.of(name, ordered)));
+      print(ordered, () -> ForcedFailoverText.of(name, ordered));
       throw new CommandFailure(
           Exit.FAILED,
           "the cluster's state has changed since the check: " + refusal(name, ordered));
@@ -168,9 +161,7 @@ final class FailoverCommand implements Runnable {
             .formatted(ordered.getOperation(), ordered.getFrom(), ordered.getTo()));
     OperationRecord ended =
         new OrderedOperation(managers, name, ordered.getOperation()).outcome(wait);
-    shell
-        .out()
-        .println(output.format().text(ended, () -> List.of(ForcedFailoverText.outcome(ended))));
+    print(ended, () -> List.of(ForcedFailoverText.outcome(ended)));
     if (ended.getOutcome() != Outcome.OUTCOME_CONFIRMED
         || !ended.getChoice().getCandidate().equals(ordered.getTo())) {
       throw new CommandFailure(

@@ -61,16 +61,14 @@ final class ManagerChangeCommands {
   /** Adds a new manager to the group. */
   @Command(
       name = "add",
-      mixinStandardHelpOptions = true,
       description = {
         "Adds a new manager to the group.",
         "Start it first, with an empty directory. In its manager.peers, list it and at least one"
             + " manager of the group.",
         "Agents and applications learn its address by themselves."
       })
-  static final class Add implements Runnable {
+  static final class Add extends RemoteCommand {
 
-    @Mixin private RemoteOptions remote;
     @Mixin private WaitOption wait = new WaitOption();
 
     @Parameters(
@@ -78,75 +76,61 @@ final class ManagerChangeCommands {
         description = "The new manager's gRPC address (`api` in its configuration).")
     private String address = "";
 
-    private final CommandContext shell;
-
     Add(CommandContext shell) {
-      this.shell = shell;
-      this.remote = new RemoteOptions(shell);
+      super(shell);
     }
 
     @Override
-    public void run() {
+    void run(ManagerClient managers) {
       AddManagerRequest request = AddManagerRequest.newBuilder().setAddress(address).build();
-      try (ManagerClient managers = remote.connect()) {
-        // This order may be repeated, so a lost answer does not matter.
-        AddManagerResponse begun = managers.recovery(r -> r.addManager(request));
-        if (begun.getTakesPart()) {
-          shell
-              .out()
-              .println(begun.getManager() + " already takes part in the group; nothing was done");
-          return;
-        }
-        wait.awaitMember(managers, begun.getManager(), begun.getAddress());
-        shell.out().println(begun.getManager() + " takes part in the group");
+      // This request may be repeated, so a lost answer does not matter.
+      AddManagerResponse begun = managers.recovery(r -> r.addManager(request));
+      if (begun.getTakesPart()) {
+        shell
+            .out()
+            .println(begun.getManager() + " already takes part in the group; nothing was done");
+        return;
       }
+      wait.awaitMember(managers, begun.getManager(), begun.getAddress());
+      shell.out().println(begun.getManager() + " takes part in the group");
     }
   }
 
   /** Removes a manager from the group for good. */
   @Command(
       name = "remove",
-      mixinStandardHelpOptions = true,
       description = {
         "Removes a manager from the group for good. It may run or be lost.",
         "This is refused if no majority of the other managers runs.",
         "A removed manager takes no part any more, even if it is started again."
       })
-  static final class Remove implements Runnable {
-
-    @Mixin private RemoteOptions remote;
+  static final class Remove extends RemoteCommand {
 
     @Parameters(paramLabel = "MANAGER", description = "The manager's name, such as m2.")
     private String manager = "";
 
-    private final CommandContext shell;
-
     Remove(CommandContext shell) {
-      this.shell = shell;
-      this.remote = new RemoteOptions(shell);
+      super(shell);
     }
 
     @Override
-    public void run() {
+    void run(ManagerClient managers) {
       RemoveManagerRequest request = RemoveManagerRequest.newBuilder().setManager(manager).build();
-      try (ManagerClient managers = remote.connect()) {
-        // Repeating this order does no harm either.
-        RemoveManagerResponse done = managers.recovery(r -> r.removeManager(request));
-        shell
-            .out()
-            .println(
-                (done.getRemoved()
-                        ? "%s was removed from the group; the managers are %s"
-                        : "%s is no manager of the group, so nothing was done; the managers are %s")
-                    .formatted(manager, String.join(" ", done.getManagersList())));
-      }
+      // Repeating this request does no harm either.
+      RemoveManagerResponse done = managers.recovery(r -> r.removeManager(request));
+      shell
+          .out()
+          .println(
+              (done.getRemoved()
+                      ? "%s was removed from the group; the managers are %s"
+                      : "%s is no manager of the group, so nothing was done; the managers are %s")
+                  .formatted(manager, String.join(" ", done.getManagersList())));
     }
   }
 
   /** Adds a manager that has lost its directory or has moved to the group again. */
   @Command(
       name = "replace",
-      mixinStandardHelpOptions = true,
       description = {
         "Adds a manager that has lost its directory, or has moved to another host, to the group"
             + " again, as a new member.",
@@ -154,9 +138,8 @@ final class ManagerChangeCommands {
         "The other managers and the databases continue to run.",
         "Old files in the manager's directory are moved to `set-aside` in it."
       })
-  static final class Replace implements Runnable {
+  static final class Replace extends RemoteCommand {
 
-    @Mixin private RemoteOptions remote;
     @Mixin private WaitOption wait = new WaitOption();
 
     @Parameters(paramLabel = "MANAGER", description = "The manager's name, such as m2.")
@@ -168,30 +151,25 @@ final class ManagerChangeCommands {
         description = "The manager's new gRPC address, if it has moved.")
     private @Nullable String address;
 
-    private final CommandContext shell;
-
     Replace(CommandContext shell) {
-      this.shell = shell;
-      this.remote = new RemoteOptions(shell);
+      super(shell);
     }
 
     @Override
-    public void run() {
+    void run(ManagerClient managers) {
       ReplaceManagerRequest request =
           ReplaceManagerRequest.newBuilder()
               .setManager(manager)
               .setAddress(address == null ? "" : address)
               .build();
-      try (ManagerClient managers = remote.connect()) {
-        // This order may be repeated, so a lost answer does not matter.
-        ReplaceManagerResponse begun = managers.recovery(r -> r.replaceManager(request));
-        if (begun.getTakesPart()) {
-          shell.out().println(manager + " already takes part in the group; nothing was done");
-          return;
-        }
-        wait.awaitMember(managers, manager, begun.getAddress());
-        shell.out().println(manager + " takes part in the group again, as a new member");
+      // This request may be repeated, so a lost answer does not matter.
+      ReplaceManagerResponse begun = managers.recovery(r -> r.replaceManager(request));
+      if (begun.getTakesPart()) {
+        shell.out().println(manager + " already takes part in the group; nothing was done");
+        return;
       }
+      wait.awaitMember(managers, manager, begun.getAddress());
+      shell.out().println(manager + " takes part in the group again, as a new member");
     }
   }
 }

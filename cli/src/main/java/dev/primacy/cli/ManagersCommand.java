@@ -5,12 +5,10 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.output.ManagersText;
 import dev.primacy.operatorclient.ManagerClient;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** The {@code managers} command: shows the managers, and changes or repairs their group. */
 @Command(
     name = "managers",
-    mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "[COMMAND]",
     description = {
       "Shows all managers, and how to repair those that do not take part in the group.",
@@ -22,27 +20,16 @@ import picocli.CommandLine.Mixin;
       ManagerChangeCommands.Replace.class,
       RecoverManagersCommand.class
     })
-final class ManagersCommand implements Runnable {
-
-  @Mixin private RemoteOptions remote;
-  @Mixin private RemoteOptions.OutputOption output;
-
-  private final CommandContext shell;
+final class ManagersCommand extends FormattedCommand {
 
   ManagersCommand(CommandContext shell) {
-    this.shell = shell;
-    this.remote = new RemoteOptions(shell);
-    this.output = new RemoteOptions.OutputOption();
+    super(shell);
   }
 
   @Override
-  public void run() {
-    try (ManagerClient managers = remote.connect()) {
-      StatusResponse status = status(managers);
-      shell
-          .out()
-          .println(output.format().text(status, () -> ManagersText.of(status, remote.style())));
-    }
+  void run(ManagerClient managers) {
+    StatusResponse status = status(managers);
+    print(status, () -> ManagersText.of(status, remote.style()));
   }
 
   static StatusResponse status(ManagerClient managers) {

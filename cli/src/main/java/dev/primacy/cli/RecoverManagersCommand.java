@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -29,7 +28,6 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "recover",
-    mixinStandardHelpOptions = true,
     description = {
       "Forms a new group after a majority of the managers, or all, have lost their directories.",
       "The new group takes over the clusters from the records that their agents keep.",
@@ -37,14 +35,12 @@ import picocli.CommandLine.Parameters;
       "Start all managers first, the lost ones with empty directories.",
       "For a single lost manager, use `primacy managers replace`."
     })
-final class RecoverManagersCommand implements Runnable {
+final class RecoverManagersCommand extends RemoteCommand {
 
   private static final Duration SETTLING = Duration.ofSeconds(10);
   private static final Duration NEW_GROUP = Duration.ofSeconds(60);
   // Rejected agents reconnect within half a second, and the managers must first elect a leader.
   private static final Duration AGENTS = Duration.ofSeconds(5);
-
-  @Mixin private RemoteOptions remote;
 
   @Parameters(
       arity = "0..1",
@@ -77,37 +73,32 @@ final class RecoverManagersCommand implements Runnable {
   @Option(names = "--yes", description = "Do not ask for confirmation. This gives up no node.")
   private boolean yes;
 
-  private final CommandContext shell;
-
   RecoverManagersCommand(CommandContext shell) {
-    this.shell = shell;
-    this.remote = new RemoteOptions(shell);
+    super(shell);
   }
 
   @Override
-  public void run() {
-    try (ManagerClient managers = remote.connect()) {
-      Optional<LeaveGroupResponse> old = lostGroup(managers);
-      if (old.isPresent() && !foundGroup(managers, old.get())) {
-        return;
-      }
-      List<String> lost = lost(managers);
-      if (lost.isEmpty()) {
-        shell
-            .out()
-            .println(
-                "nothing to recover: the managers have the records of all clusters whose agents"
-                    + " answer");
-        return;
-      }
-      if (!gone.isEmpty() && lost.size() > 1) {
-        throw new CommandFailure(
-            Exit.USAGE,
-            "--gone works for one cluster only; add its name to the command: "
-                + String.join(" ", lost));
-      }
-      recover(managers, lost);
+  void run(ManagerClient managers) {
+    Optional<LeaveGroupResponse> old = lostGroup(managers);
+    if (old.isPresent() && !foundGroup(managers, old.get())) {
+      return;
     }
+    List<String> lost = lost(managers);
+    if (lost.isEmpty()) {
+      shell
+          .out()
+          .println(
+              "nothing to recover: the managers have the records of all clusters whose agents"
+                  + " answer");
+      return;
+    }
+    if (!gone.isEmpty() && lost.size() > 1) {
+      throw new CommandFailure(
+          Exit.USAGE,
+          "--gone works for one cluster only; add its name to the command: "
+              + String.join(" ", lost));
+    }
+    recover(managers, lost);
   }
 
   private static StatusResponse status(ManagerClient managers) {

@@ -7,22 +7,17 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The {@code reinit} command: replaces a standby's data by a copy of the primary's. */
 @Command(
     name = "reinit",
-    mixinStandardHelpOptions = true,
     description = {
       "Replaces all data of a standby by a new copy of the primary's.",
       "The old data are deleted when the copy is complete. The primary continues to serve."
     })
-final class ReinitCommand implements Runnable {
-
-  @Mixin private RemoteOptions remote;
-  @Mixin private RemoteOptions.OutputOption output;
+final class ReinitCommand extends FormattedCommand {
 
   @Parameters(index = "0", paramLabel = "NODE", description = "The standby.")
   private String node = "";
@@ -37,26 +32,20 @@ final class ReinitCommand implements Runnable {
   @Option(names = "--yes", description = "Do not ask for confirmation.")
   private boolean yes;
 
-  private final CommandContext shell;
-
   ReinitCommand(CommandContext shell) {
-    this.shell = shell;
-    this.remote = new RemoteOptions(shell);
-    this.output = new RemoteOptions.OutputOption();
+    super(shell);
   }
 
   @Override
-  public void run() {
-    try (ManagerClient managers = remote.connect()) {
-      ReinitNodeRequest request =
-          ReinitNodeRequest.newBuilder()
-              .setCluster(managers.cluster(Optional.ofNullable(cluster)).getCluster())
-              .setNode(node)
-              .build();
-      Consent.ask(shell, yes, "Replace all data of %s by a copy?".formatted(node));
-      ReinitNodeResponse answer = managers.order(operator -> operator.reinitNode(request));
-      shell.out().println(output.format().text(answer, () -> List.of(sentence(answer))));
-    }
+  void run(ManagerClient managers) {
+    ReinitNodeRequest request =
+        ReinitNodeRequest.newBuilder()
+            .setCluster(managers.cluster(Optional.ofNullable(cluster)).getCluster())
+            .setNode(node)
+            .build();
+    Consent.ask(shell, yes, "Replace all data of %s by a copy?".formatted(node));
+    ReinitNodeResponse answer = managers.order(operator -> operator.reinitNode(request));
+    print(answer, () -> List.of(sentence(answer)));
   }
 
   private String sentence(ReinitNodeResponse answer) {

@@ -1,6 +1,5 @@
 package dev.primacy.cli;
 
-import dev.primacy.cli.output.Format;
 import dev.primacy.cli.output.TerminalCapabilities;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.localcluster.PlaygroundDiscoveryDirectory;
@@ -149,23 +148,6 @@ final class RemoteOptions {
     /** Returns the name, or else that of the only cluster. */
     String nameFrom(ManagerClient managers) {
       return managers.cluster(name()).getCluster();
-    }
-  }
-
-  /** The option {@code --output}, for commands that print an answer. */
-  static final class OutputOption {
-
-    @Option(
-        names = {"-o", "--output"},
-        paramLabel = "FORMAT",
-        defaultValue = "table",
-        description =
-            "table for people; json or yaml (the API's messages) for scripts. Default:"
-                + " ${DEFAULT-VALUE}.")
-    private Format format = Format.TABLE;
-
-    Format format() {
-      return format;
     }
   }
 }

@@ -7,21 +7,17 @@ import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The {@code remove-node} command: lets the managers forget a standby. */
 @Command(
     name = "remove-node",
-    mixinStandardHelpOptions = true,
     description = {
       "Removes a standby from its cluster. Stop its agent and its PostgreSQL first.",
       "Its data stay on its host. If you start its agent again, the node joins again."
     })
-final class RemoveNodeCommand implements Runnable {
-
-  @Mixin private RemoteOptions remote;
+final class RemoveNodeCommand extends RemoteCommand {
 
   @Parameters(paramLabel = "NODE", description = "The node's name.")
   private String node = "";
@@ -32,26 +28,21 @@ final class RemoveNodeCommand implements Runnable {
       description = "The cluster's name. Needed only if there are several.")
   private @Nullable String cluster;
 
-  private final CommandContext shell;
-
   RemoveNodeCommand(CommandContext shell) {
-    this.shell = shell;
-    this.remote = new RemoteOptions(shell);
+    super(shell);
   }
 
   @Override
-  public void run() {
-    try (ManagerClient managers = remote.connect()) {
-      String name = managers.cluster(Optional.ofNullable(cluster)).getCluster();
-      RemoveNodeRequest request =
-          RemoveNodeRequest.newBuilder().setCluster(name).setNode(node).build();
-      RemoveNodeResponse answer = managers.order(o -> o.removeNode(request));
-      shell.out().println(node + " was removed from " + name);
-      if (answer.hasAsyncFallbackMillis()) {
-        shell.say(
-            "if no standby streams for %d s, %s now acknowledges commits without one; three nodes prevent that"
-                .formatted(Duration.ofMillis(answer.getAsyncFallbackMillis()).toSeconds(), name));
-      }
+  void run(ManagerClient managers) {
+    String name = managers.cluster(Optional.ofNullable(cluster)).getCluster();
+    RemoveNodeRequest request =
+        RemoveNodeRequest.newBuilder().setCluster(name).setNode(node).build();
+    RemoveNodeResponse answer = managers.order(o -> o.removeNode(request));
+    shell.out().println(node + " was removed from " + name);
+    if (answer.hasAsyncFallbackMillis()) {
+      shell.say(
+          "if no standby streams for %d s, %s now acknowledges commits without one; three nodes prevent that"
+              .formatted(Duration.ofMillis(answer.getAsyncFallbackMillis()).toSeconds(), name));
     }
   }
 }

@@ -4,6 +4,7 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.StatusRequest;
+import dev.primacy.cli.RemoteOptions.ClusterParameter;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -16,15 +17,13 @@ import picocli.CommandLine.Option;
 /** The {@code restart} command: restarts PostgreSQL on one node, or on all nodes in turn. */
 @Command(
     name = "restart",
-    mixinStandardHelpOptions = true,
     description = {
       "Restarts PostgreSQL, so that it uses changed settings.",
       "Standbys come first, one at a time. The primary is restarted by a switchover."
     })
-final class RestartCommand implements Runnable {
+final class RestartCommand extends RemoteCommand {
 
-  @Mixin private RemoteOptions remote;
-  @Mixin private RemoteOptions.ClusterParameter cluster;
+  @Mixin private final ClusterParameter cluster = new ClusterParameter();
 
   @Option(names = "--node", paramLabel = "NODE", description = "Restart only this node.")
   private String node = "";
@@ -42,39 +41,37 @@ final class RestartCommand implements Runnable {
       description = "How long to wait for each node. Default: ${DEFAULT-VALUE}.")
   private int wait;
 
-  private final CommandContext shell;
-
   RestartCommand(CommandContext shell) {
-    this.shell = shell;
-    this.remote = new RemoteOptions(shell);
-    this.cluster = new RemoteOptions.ClusterParameter();
+    super(shell);
   }
 
   @Override
-  public void run() {
+  void checkArguments() {
     if (rolling != node.isEmpty()) {
       throw new CommandFailure(
           Exit.USAGE, "nothing was done: give either --node NODE or --rolling, for all nodes");
     }
-    try (ManagerClient managers = remote.connect()) {
-      String name = cluster.nameFrom(managers);
-      StatusRequest request = StatusRequest.newBuilder().setCluster(name).build();
-      ClusterStatus status = managers.leader(o -> o.status(request)).getClusters(0);
-      List<NodeStatus> nodes = inOrder(status);
-      boolean moves = nodes.getLast().getRole() == Role.ROLE_PRIMARY;
-      Consent.ask(
-          shell,
-          yes,
-          "Restart PostgreSQL on %s%s?"
-              .formatted(
-                  String.join(", then ", nodes.stream().map(NodeStatus::getName).toList()),
-                  moves ? ", and move the primary to another node" : ""));
-      NodeRestart restart = new NodeRestart(managers, name, wait);
-      for (NodeStatus next : nodes) {
-        shell.say("restarting PostgreSQL on " + next.getName());
-        restart.of(next.getName());
-        shell.out().println(next.getName() + ": restarted");
-      }
+  }
+
+  @Override
+  void run(ManagerClient managers) {
+    String name = cluster.nameFrom(managers);
+    StatusRequest request = StatusRequest.newBuilder().setCluster(name).build();
+    ClusterStatus status = managers.leader(o -> o.status(request)).getClusters(0);
+    List<NodeStatus> nodes = inOrder(status);
+    boolean moves = nodes.getLast().getRole() == Role.ROLE_PRIMARY;
+    Consent.ask(
+        shell,
+        yes,
+        "Restart PostgreSQL on %s%s?"
+            .formatted(
+                String.join(", then ", nodes.stream().map(NodeStatus::getName).toList()),
+                moves ? ", and move the primary to another node" : ""));
+    NodeRestart restart = new NodeRestart(managers, name, wait);
+    for (NodeStatus next : nodes) {
+      shell.say("restarting PostgreSQL on " + next.getName());
+      restart.of(next.getName());
+      shell.out().println(next.getName() + ": restarted");
     }
   }
 

@@ -2,6 +2,7 @@ package dev.primacy.cli;
 
 import dev.primacy.api.v1.ResumeFailoversRequest;
 import dev.primacy.api.v1.ResumeFailoversResponse;
+import dev.primacy.cli.RemoteOptions.ClusterParameter;
 import dev.primacy.operatorclient.ManagerClient;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -10,35 +11,25 @@ import picocli.CommandLine.Mixin;
 /** The {@code resume} command: ends the delay of failovers after many in a row. */
 @Command(
     name = "resume",
-    mixinStandardHelpOptions = true,
     description = {
       "Ends the delay of failovers after many in a row.",
       "First find out why the primaries failed: the next one may fail too.",
       "You can safely repeat this command."
     })
-final class ResumeCommand implements Runnable {
+final class ResumeCommand extends FormattedCommand {
 
-  @Mixin private RemoteOptions remote;
-  @Mixin private RemoteOptions.OutputOption output;
-  @Mixin private RemoteOptions.ClusterParameter cluster;
-
-  private final CommandContext shell;
+  @Mixin private final ClusterParameter cluster = new ClusterParameter();
 
   ResumeCommand(CommandContext shell) {
-    this.shell = shell;
-    this.remote = new RemoteOptions(shell);
-    this.output = new RemoteOptions.OutputOption();
-    this.cluster = new RemoteOptions.ClusterParameter();
+    super(shell);
   }
 
   @Override
-  public void run() {
-    try (ManagerClient managers = remote.connect()) {
-      ResumeFailoversRequest request =
-          ResumeFailoversRequest.newBuilder().setCluster(cluster.nameFrom(managers)).build();
-      ResumeFailoversResponse answer = managers.order(o -> o.resumeFailovers(request));
-      shell.out().println(output.format().text(answer, () -> List.of(sentence(answer))));
-    }
+  void run(ManagerClient managers) {
+    ResumeFailoversRequest request =
+        ResumeFailoversRequest.newBuilder().setCluster(cluster.nameFrom(managers)).build();
+    ResumeFailoversResponse answer = managers.order(o -> o.resumeFailovers(request));
+    print(answer, () -> List.of(sentence(answer)));
   }
 
   private static String sentence(ResumeFailoversResponse answer) {

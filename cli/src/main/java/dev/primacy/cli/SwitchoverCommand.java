@@ -4,6 +4,7 @@ import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.cli.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.output.OperationProblemText;
 import dev.primacy.cli.output.WriteGapText;
 import dev.primacy.operatorclient.CommandFailure;
@@ -19,18 +20,15 @@ import picocli.CommandLine.Option;
 /** The {@code switchover} command: replaces a healthy primary by one of its standbys. */
 @Command(
     name = "switchover",
-    mixinStandardHelpOptions = true,
     description = {
       "Makes a standby the new primary. Writes pause for a moment, and no commit is lost.",
       "If a step takes too long, the old primary stays primary."
     })
-final class SwitchoverCommand implements Runnable {
+final class SwitchoverCommand extends FormattedCommand {
 
   private static final int SECONDS_FOR_OBSTACLES = 60;
 
-  @Mixin private RemoteOptions remote;
-  @Mixin private RemoteOptions.OutputOption output;
-  @Mixin private RemoteOptions.ClusterParameter cluster;
+  @Mixin private final ClusterParameter cluster = new ClusterParameter();
 
   @Option(
       names = "--to",
@@ -56,56 +54,47 @@ final class SwitchoverCommand implements Runnable {
               + " ${DEFAULT-VALUE}.")
   private int wait;
 
-  private final CommandContext shell;
-
   SwitchoverCommand(CommandContext shell) {
-    this.shell = shell;
-    this.remote = new RemoteOptions(shell);
-    this.output = new RemoteOptions.OutputOption();
-    this.cluster = new RemoteOptions.ClusterParameter();
+    super(shell);
   }
 
   @Override
-  public void run() {
-    try (ManagerClient managers = remote.connect()) {
-      String name = cluster.nameFrom(managers);
-      SwitchoverResponse plan = new SwitchoverRequests(managers, name, "", to).dryRun();
-      if (plan.getFrom().equals(plan.getTo())) {
-        shell.out().println(plan.getTo() + " is already primary; nothing was done");
-        return;
-      }
-      boolean clear = plan.getFindingsList().stream().allMatch(SwitchoverFinding::getPassed);
-      if (dryRun || !(clear || SwitchoverRequests.isWorthWaiting(plan))) {
-        shell.out().println(output.format().text(plan, () -> findings(plan)));
-        if (!clear) {
-          throw refusal(plan);
-        }
-        shell.say(
-            "a switchover would move the primary from %s to %s; nothing was changed"
-                .formatted(plan.getFrom(), plan.getTo()));
-        return;
-      }
-      plan.getWarningsList().forEach(w -> shell.say("warning: " + w.getFound()));
-      Consent.ask(
-          shell,
-          yes,
-          "Move the primary from %s to %s? Writes pause for %s, and open transactions are"
-                  .formatted(
-                      plan.getFrom(),
-                      plan.getTo(),
-                      plan.hasWriteGap()
-                          ? WriteGapText.time(plan.getWriteGap())
-                          : "an unknown time")
-              + " cancelled.");
-      int seconds = Math.min(wait, SECONDS_FOR_OBSTACLES);
-      SwitchoverRequests.obstacles(plan)
-          .forEach(f -> shell.say("waiting for up to %d s: %s".formatted(seconds, f.getFound())));
-      report(
-          managers,
-          name,
-          new SwitchoverRequests(managers, name, plan.getFrom(), to)
-              .order(Duration.ofSeconds(seconds)));
+  void run(ManagerClient managers) {
+    String name = cluster.nameFrom(managers);
+    SwitchoverResponse plan = new SwitchoverRequests(managers, name, "", to).dryRun();
+    if (plan.getFrom().equals(plan.getTo())) {
+      shell.out().println(plan.getTo() + " is already primary; nothing was done");
+      return;
     }
+    boolean clear = plan.getFindingsList().stream().allMatch(SwitchoverFinding::getPassed);
+    if (dryRun || !(clear || SwitchoverRequests.isWorthWaiting(plan))) {
+      print(plan, () -> findings(plan));
+      if (!clear) {
+        throw refusal(plan);
+      }
+      shell.say(
+          "a switchover would move the primary from %s to %s; nothing was changed"
+              .formatted(plan.getFrom(), plan.getTo()));
+      return;
+    }
+    plan.getWarningsList().forEach(w -> shell.say("warning: " + w.getFound()));
+    Consent.ask(
+        shell,
+        yes,
+        "Move the primary from %s to %s? Writes pause for %s, and open transactions are"
+                .formatted(
+                    plan.getFrom(),
+                    plan.getTo(),
+                    plan.hasWriteGap() ? WriteGapText.time(plan.getWriteGap()) : "an unknown time")
+            + " cancelled.");
+    int seconds = Math.min(wait, SECONDS_FOR_OBSTACLES);
+    SwitchoverRequests.obstacles(plan)
+        .forEach(f -> shell.say("waiting for up to %d s: %s".formatted(seconds, f.getFound())));
+    report(
+        managers,
+        name,
+        new SwitchoverRequests(managers, name, plan.getFrom(), to)
+            .order(Duration.ofSeconds(seconds)));
   }
 
   private static CommandFailure refusal(SwitchoverResponse answer) {
@@ -120,7 +109,7 @@ final class SwitchoverCommand implements Runnable {
 
   private void report(ManagerClient managers, String name, SwitchoverResponse ordered) {
     if (ordered.getOperation() == 0) {
-      shell.out().println(output.format().text(ordered, () -> findings(ordered)));
+      print(ordered, () -> findings(ordered));
       throw refusal(ordered);
     }
     shell.say(
@@ -128,7 +117,7 @@ final class SwitchoverCommand implements Runnable {
             .formatted(ordered.getOperation(), ordered.getFrom(), ordered.getTo()));
     OperationRecord ended =
         new OrderedOperation(managers, name, ordered.getOperation()).outcome(wait);
-    shell.out().println(output.format().text(ended, () -> List.of(sentence(ended))));
+    print(ended, () -> List.of(sentence(ended)));
     if (ended.getOutcome() != Outcome.OUTCOME_CONFIRMED) {
       throw new CommandFailure(Exit.FAILED, "the switchover failed; to see why: primacy explain");
     }

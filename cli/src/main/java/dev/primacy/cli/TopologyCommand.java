@@ -12,22 +12,17 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The {@code topology} command: shows the topology that applications and poolers receive. */
 @Command(
     name = "topology",
-    mixinStandardHelpOptions = true,
     description =
         "Shows the primary, its epoch and the nodes for reads, as applications receive them.")
-final class TopologyCommand implements Runnable {
+final class TopologyCommand extends FormattedCommand {
 
   private static final Duration LOOK = Duration.ofMillis(500);
-
-  @Mixin private RemoteOptions remote;
-  @Mixin private RemoteOptions.OutputOption output;
 
   @Parameters(
       arity = "0..1",
@@ -38,33 +33,20 @@ final class TopologyCommand implements Runnable {
   @Option(names = "--watch", description = "Keep running, and print each change.")
   private boolean watch;
 
-  private final CommandContext shell;
-
   TopologyCommand(CommandContext shell) {
-    this.shell = shell;
-    this.remote = new RemoteOptions(shell);
-    this.output = new RemoteOptions.OutputOption();
+    super(shell);
   }
 
   @Override
-  public void run() {
+  void run(ManagerClient managers) {
     String wanted = cluster == null ? "" : cluster;
-    GetTopologyResponse now;
-    List<Address> addresses;
-    try (ManagerClient managers = remote.connect()) {
-      // With --watch too: it would wait forever for a cluster that does not exist.
-      now = managers.topology(wanted);
-      addresses = managers.addresses();
-    }
+    // With --watch too: it would wait forever for a cluster that does not exist.
+    GetTopologyResponse now = managers.topology(wanted);
     if (watch) {
-      watch(addresses, wanted);
+      managers.close(); // the subscription has connections of its own
+      watch(managers.addresses(), wanted);
     } else {
-      shell
-          .out()
-          .println(
-              output
-                  .format()
-                  .text(now, () -> TopologyText.of(now.getClustersList(), remote.style())));
+      print(now, () -> TopologyText.of(now.getClustersList(), remote.style()));
     }
   }
 
@@ -80,10 +62,9 @@ final class TopologyCommand implements Runnable {
   }
 
   private void print(dev.primacy.api.v1.Topology topology) {
-    String text =
-        output.format().text(topology, () -> List.of(TopologyText.line(topology, remote.style())));
+    String text = format.text(topology, () -> List.of(TopologyText.line(topology, remote.style())));
     // One line for each change, so that a shell can read it.
-    shell.out().println(output.format() == Format.JSON ? text.replaceAll("\n *", "") : text);
+    shell.out().println(format == Format.JSON ? text.replaceAll("\n *", "") : text);
     shell.out().flush();
   }
 

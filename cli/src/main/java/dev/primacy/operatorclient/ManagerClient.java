@@ -19,11 +19,9 @@ import dev.primacy.tls.TlsFiles;
 import io.grpc.ChannelCredentials;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,8 +55,12 @@ public final class ManagerClient implements AutoCloseable {
   private Duration oneTry;
 
   private enum Kind {
+    /** Changes nothing. */
     QUESTION,
-    ORDER
+    /** Must not be sent again once a manager may have received it. */
+    CHANGE,
+    /** Does no harm if it is carried out twice. */
+    REPEATABLE_CHANGE
   }
 
   /** The result of one attempt with one manager. */
@@ -67,6 +69,9 @@ public final class ManagerClient implements AutoCloseable {
 
     /** The manager cannot answer now. Another one may, or the same one a little later. */
     record NotNow<T>(Refusal refusal) implements Try<T> {}
+
+    /** The change may or may not have been made. */
+    record Unknown<T>(String message) implements Try<T> {}
 
     /**
      * @param isSilent whether it did not answer in time, perhaps because it or this host is busy
@@ -111,12 +116,15 @@ public final class ManagerClient implements AutoCloseable {
         .orElseGet(() -> operator(question));
   }
 
+  private StatusResponse status(ManagedChannel channel) {
+    return operators(channel).status(StatusRequest.getDefaultInstance());
+  }
+
   private Optional<Address> leading() {
-    Function<ManagedChannel, StatusResponse> status =
-        channel -> operators(channel).status(StatusRequest.getDefaultInstance());
+
     Optional<Address> member = Optional.empty();
     for (Address address : List.copyOf(askingOrder)) {
-      Optional<StatusResponse> told = answer(ask(address, status, Kind.QUESTION));
+      Optional<StatusResponse> told = answer(ask(address, this::status, Kind.QUESTION));
       if (told.filter(ManagerClient::isFromLeader).isPresent()) {
         return Optional.of(address);
       }
@@ -154,26 +162,29 @@ public final class ManagerClient implements AutoCloseable {
         .filter(m -> m.getRole() == ManagerRole.MANAGER_ROLE_LEADER);
   }
 
-  /** Sends an order. Once a manager may have received it, it is not sent to another one. */
-  public <T> T order(Function<OperatorServiceBlockingStub, T> order) {
+  /**
+   * Sends a request that changes something. Once a manager may have received it, it is not sent to
+   * another one.
+   */
+  public <T> T order(Function<OperatorServiceBlockingStub, T> request) {
     return ask(
         channel ->
-            order.apply(
+            request.apply(
                 operators(channel).withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)),
-        Kind.ORDER);
+        Kind.CHANGE);
   }
 
   /**
-   * Sends an order that repairs the group of managers. It takes longer than other requests. It may
+   * Sends a request that repairs the group of managers. It takes longer than other requests. It may
    * be repeated, because completed steps are not done again.
    */
-  public <T> T recovery(Function<RecoveryServiceBlockingStub, T> order) {
+  public <T> T recovery(Function<RecoveryServiceBlockingStub, T> request) {
     return ask(
         channel ->
-            order.apply(
+            request.apply(
                 RecoveryServiceGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(REPAIR.toSeconds(), TimeUnit.SECONDS)),
-        Kind.QUESTION);
+        Kind.REPEATABLE_CHANGE);
   }
 
   private OperatorServiceBlockingStub operators(ManagedChannel channel) {
@@ -212,6 +223,7 @@ public final class ManagerClient implements AutoCloseable {
 
   private <T> T ask(Function<ManagedChannel, T> question, Kind kind) {
     long deadline = System.nanoTime() + timeout.toNanos();
+    Optional<String> unknown = Optional.empty();
     while (true) {
       List<String> unreachable = new ArrayList<>();
       Optional<Refusal> notNow = Optional.empty();
@@ -222,6 +234,12 @@ public final class ManagerClient implements AutoCloseable {
             return answer;
           }
           case Try.NotNow<T>(Refusal refusal) -> notNow = Optional.of(refusal);
+          case Try.Unknown<T>(String message) -> {
+            if (kind == Kind.CHANGE) {
+              throw new CommandFailure(Exit.STILL_RUNNING, message);
+            }
+            unknown = Optional.of(message);
+          }
           case Try.Unreachable<T>(String why, boolean silent) -> {
             unreachable.add(address + " (" + why + ")");
             isSilent |= silent;
@@ -229,7 +247,11 @@ public final class ManagerClient implements AutoCloseable {
         }
       }
       boolean isOver = deadline - System.nanoTime() < PAUSE.toNanos();
-      if (notNow.isEmpty() && (isOver || !isSilent)) {
+      if (isOver && unknown.isPresent()) {
+        // Later attempts have changed nothing, but an earlier one may have.
+        throw new CommandFailure(Exit.STILL_RUNNING, unknown.get());
+      }
+      if (notNow.isEmpty() && unknown.isEmpty() && (isOver || !isSilent)) {
         throw noManager(unreachable, isSilent);
       }
       if (isOver) {
@@ -244,8 +266,16 @@ public final class ManagerClient implements AutoCloseable {
 
   private <T> Try<T> ask(Address address, Function<ManagedChannel, T> question, Kind kind) {
     ManagedChannel channel = channel(address);
-    if (kind == Kind.ORDER && !awaitConnection(channel)) {
+    if (kind != Kind.QUESTION && !awaitConnection(channel)) {
       return new Try.Unreachable<>("no answer in time", true);
+    }
+    // After a failed handshake, a change would look as if it had been sent. A question cannot do
+    // harm.
+    if (kind != Kind.QUESTION
+        && channel.getState(false) != ConnectivityState.READY
+        && ask(address, this::status, Kind.QUESTION)
+            instanceof Try.Unreachable<StatusResponse>(String why, boolean isSilent)) {
+      return new Try.Unreachable<>(why, isSilent);
     }
     try {
       T answer = question.apply(channel);
@@ -258,12 +288,10 @@ public final class ManagerClient implements AutoCloseable {
       if (refusal.isPresent()) {
         return refused(refusal.get());
       }
-      if (kind == Kind.ORDER && mayHaveBeenHeard(e)) {
-        throw new CommandFailure(
-            Exit.STILL_RUNNING,
-            "manager %s did not answer in time, but may still do it. Before you repeat the"
-                    .formatted(address)
-                + " command: primacy status");
+      if (kind != Kind.QUESTION && !Refusal.wasNotDelivered(e)) {
+        return new Try.Unknown<>(
+            "manager %s did not answer in time, but may still do it. Before you repeat the command: primacy status"
+                .formatted(address));
       }
       return switch (e.getStatus().getCode()) {
         case UNAVAILABLE -> new Try.Unreachable<>(cause(e), false);
@@ -294,7 +322,7 @@ public final class ManagerClient implements AutoCloseable {
   }
 
   /**
-   * Returns false if connecting neither succeeds nor fails in time. No order has been sent then.
+   * Returns false if connecting neither succeeds nor fails in time. No request has been sent then.
    */
   private boolean awaitConnection(ManagedChannel channel) {
     long deadline = System.nanoTime() + oneTry.toNanos();
@@ -311,7 +339,7 @@ public final class ManagerClient implements AutoCloseable {
   private static <T> Try<T> refused(Refusal refusal) {
     return switch (refusal.reason()) {
       case NO_LEADER, NOT_LEADER, OVERLOADED -> new Try.NotNow<>(refusal);
-      case OUTCOME_UNKNOWN -> throw new CommandFailure(Exit.STILL_RUNNING, sentence(refusal));
+      case OUTCOME_UNKNOWN -> new Try.Unknown<>(sentence(refusal));
       case UNKNOWN_CLUSTER,
           UNKNOWN_NODE,
           UNKNOWN_OPERATION,
@@ -327,14 +355,6 @@ public final class ManagerClient implements AutoCloseable {
           OTHER ->
           throw new CommandFailure(Exit.FAILED, sentence(refusal));
     };
-  }
-
-  /** Whether the manager may have received the order. It cannot if there was no connection. */
-  private static boolean mayHaveBeenHeard(StatusRuntimeException e) {
-    Status.Code code = e.getStatus().getCode();
-    return code == Status.Code.DEADLINE_EXCEEDED
-        || code == Status.Code.CANCELLED
-        || (code == Status.Code.UNAVAILABLE && !(e.getCause() instanceof ConnectException));
   }
 
   private static String sentence(Refusal refusal) {

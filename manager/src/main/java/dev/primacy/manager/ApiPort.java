@@ -84,7 +84,7 @@ final class ApiPort {
             .callExecutor(ApiPort::executor)
             // gRPC runs the last interceptor first.
             .intercept(new DataFrameInterceptor())
-            .intercept(new OrderLog(history))
+            .intercept(new RequestAudit(history))
             .intercept(new ControlCharacterFilter());
     return tls.isPresent() ? builder.intercept(new CallerCheck()) : builder;
   }

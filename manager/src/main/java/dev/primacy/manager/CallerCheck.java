@@ -3,13 +3,6 @@ package dev.primacy.manager;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.primacy.api.Refusal;
-import dev.primacy.api.v1.AgentServiceGrpc;
-import dev.primacy.api.v1.HandoverServiceGrpc;
-import dev.primacy.api.v1.ManagerServiceGrpc;
-import dev.primacy.api.v1.OperatorServiceGrpc;
-import dev.primacy.api.v1.PoolerServiceGrpc;
-import dev.primacy.api.v1.RecoveryServiceGrpc;
-import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.WarningLimit;
@@ -22,13 +15,10 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.StatusRuntimeException;
-import io.grpc.reflection.v1.ServerReflectionGrpc;
+import java.net.InetSocketAddress;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.util.EnumSet;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -36,32 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refuses every call that the caller's role does not allow. The role comes from the caller's
+ * Refuses every call whose rpc does not allow the caller's role. The role comes from the caller's
  * certificate, so this check is used only with TLS.
  */
 final class CallerCheck implements ServerInterceptor {
-
-  /** The roles that may call the methods of each service. A service that is missing refuses all. */
-  static final Map<String, Set<CertificateRole>> ALLOWED =
-      Map.of(
-          AgentServiceGrpc.SERVICE_NAME,
-          EnumSet.of(CertificateRole.AGENT),
-          HandoverServiceGrpc.SERVICE_NAME,
-          EnumSet.of(CertificateRole.AGENT),
-          ManagerServiceGrpc.SERVICE_NAME,
-          EnumSet.of(CertificateRole.MANAGER),
-          OperatorServiceGrpc.SERVICE_NAME,
-          EnumSet.of(CertificateRole.OPERATOR),
-          RecoveryServiceGrpc.SERVICE_NAME,
-          EnumSet.of(CertificateRole.OPERATOR),
-          PoolerServiceGrpc.SERVICE_NAME,
-          EnumSet.of(CertificateRole.CLIENT),
-          TopologyServiceGrpc.SERVICE_NAME,
-          EnumSet.allOf(CertificateRole.class),
-          "grpc.health.v1.Health",
-          EnumSet.allOf(CertificateRole.class),
-          ServerReflectionGrpc.SERVICE_NAME,
-          EnumSet.of(CertificateRole.OPERATOR));
 
   private static final Context.Key<CertificateHolder> CALLER = Context.key("caller");
   private static final Logger LOG = LoggerFactory.getLogger(CallerCheck.class);
@@ -73,14 +41,17 @@ final class CallerCheck implements ServerInterceptor {
     return Optional.ofNullable(CALLER.get());
   }
 
-  static boolean allows(CertificateRole role, String service) {
-    return ALLOWED.getOrDefault(service, Set.of()).contains(role);
+  /** Returns the address of the host that calls. */
+  static String host(ServerCall<?, ?> call) {
+    return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
+            instanceof InetSocketAddress caller
+        ? caller.getAddress().getHostAddress()
+        : "an unknown host";
   }
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    String service = String.valueOf(call.getMethodDescriptor().getServiceName());
     String method = call.getMethodDescriptor().getFullMethodName();
     CertificateHolder caller;
     try {
@@ -88,10 +59,10 @@ final class CallerCheck implements ServerInterceptor {
     } catch (SSLPeerUnverifiedException | CertificateException e) {
       return refuse(call, "the caller is unknown: " + e.getMessage());
     }
-    if (!allows(caller.role(), service)) {
+    if (!CallRules.of(call.getMethodDescriptor()).allowed().contains(caller.role())) {
       return refuse(call, "%s may not call %s".formatted(caller, method));
     }
-    String name = caller.name() + " at " + OrderLog.host(call);
+    String name = caller.name() + " at " + host(call);
     ServerCall.Listener<Q> served =
         Contexts.interceptCall(Context.current().withValue(CALLER, caller), call, headers, next);
     return new SimpleForwardingServerCallListener<>(served) {
@@ -112,7 +83,7 @@ final class CallerCheck implements ServerInterceptor {
   }
 
   private <Q, A> ServerCall.Listener<Q> refuse(ServerCall<Q, A> call, String why) {
-    warnings.accept("refused a call from %s: %s".formatted(OrderLog.host(call), why));
+    warnings.accept("refused a call from %s: %s".formatted(host(call), why));
     StatusRuntimeException refusal = Refusal.of(Refusal.Reason.NOT_ALLOWED, why).toException();
     Metadata trailers = refusal.getTrailers();
     call.close(refusal.getStatus(), trailers == null ? new Metadata() : trailers);

@@ -7,9 +7,9 @@ import dev.primacy.api.v1.RecoverClusterResponse;
 import dev.primacy.api.v1.RecoveryDoubt;
 import dev.primacy.consensus.UnreadableException;
 import dev.primacy.consensus.codec.ClusterRecordText;
+import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
 import dev.primacy.core.cluster.Names;
 import dev.primacy.core.cluster.NodeId;
@@ -22,7 +22,6 @@ import dev.primacy.core.recovery.ClusterRecoverySource;
 import dev.primacy.core.recovery.RecoveryPlan;
 import dev.primacy.wire.ApiEnums;
 import java.security.SecureRandom;
-import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -48,29 +47,21 @@ final class ClusterRecovery {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterRecovery.class);
 
-  /** Writes the entry to the log, and returns whether it was applied. */
-  interface Recorder {
-    boolean record(Entry entry);
-  }
-
   private final AgentStreams agents;
   private final Function<ClusterId, Optional<ClusterState>> states;
-  private final Recorder recorder;
-  private final Clock audit;
+  private final ReplicatedClusters clusters;
   private final SecureRandom draws = new SecureRandom();
 
   ClusterRecovery(
       AgentStreams agents,
       Function<ClusterId, Optional<ClusterState>> states,
-      Recorder recorder,
-      Clock audit) {
+      ReplicatedClusters clusters) {
     this.agents = agents;
     this.states = states;
-    this.recorder = recorder;
-    this.audit = audit;
+    this.clusters = clusters;
   }
 
-  RecoverClusterResponse order(RecoverClusterRequest request) {
+  RecoverClusterResponse handle(RecoverClusterRequest request) {
     ClusterId cluster = cluster(request.getCluster());
     List<ClusterRecoverySource> now = testimonies(cluster, _ -> true);
     if (isObeyed(cluster, now)) {
@@ -100,7 +91,7 @@ final class ClusterRecovery {
         last.heard(),
         last.missing(),
         last.doubt());
-    return answer(last, recorder.record(new Entry(change, audit.millis())));
+    return answer(last, clusters.commit(change).result() == AllClusters.Outcome.DONE);
   }
 
   private static ClusterId cluster(String name) {

@@ -29,17 +29,17 @@ final class ConnectionTrials {
     void ask(ClusterId cluster, NodeId standby, NodeId node, Address address);
   }
 
-  private final OperatorOrderWriter log;
+  private final ReplicatedClusters clusters;
   private final Agents agents;
 
-  ConnectionTrials(OperatorOrderWriter log, Agents agents) {
-    this.log = log;
+  ConnectionTrials(ReplicatedClusters clusters, Agents agents) {
+    this.clusters = clusters;
     this.agents = agents;
   }
 
   /** Returns when all agents that the managers hear have tried, or after a short time. */
   void of(ClusterId cluster, NodeId target) {
-    ClusterView view = log.view(cluster);
+    ClusterView view = clusters.view(cluster.name());
     MonoTime begun = view.now();
     List<NodeId> others =
         view.state().nodes().ids().stream()
@@ -63,7 +63,7 @@ final class ConnectionTrials {
   }
 
   private boolean haveTried(ClusterId cluster, NodeId target, List<NodeId> others, MonoTime begun) {
-    var results = log.view(cluster).sight(target).asked();
+    var results = clusters.view(cluster.name()).sight(target).asked();
     return others.stream()
         .allMatch(node ->
             Optional.ofNullable(results.get(node))

@@ -4,7 +4,6 @@ import dev.primacy.api.v1.FailoverFinding;
 import dev.primacy.api.v1.FailoverRequest;
 import dev.primacy.api.v1.FailoverResponse;
 import dev.primacy.api.v1.UnprovenRule;
-import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.EpochCause;
 import dev.primacy.core.cluster.ForcedFailover;
@@ -18,48 +17,33 @@ import dev.primacy.core.decision.OperatorStatement;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.ValueMapper;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /**
- * Handles operators' orders for a forced failover, where evidence is missing. It shows what is
- * missing and what would be lost. Once the operator has attested and accepted enough, it writes the
- * order to the log.
+ * Handles requests for a forced failover, where evidence is missing. It shows what is missing and
+ * what would be lost. Once the operator has attested and accepted enough, it writes the order to
+ * the log.
  */
-final class ForcedFailoverHandler {
+record ForcedFailoverHandler(ReplicatedClusters clusters) {
 
-  private static final int MOST_TRIES = 5;
+  FailoverResponse handle(FailoverRequest request) {
 
-  private final OperatorOrderWriter log;
-
-  ForcedFailoverHandler(OperatorOrderWriter log) {
-    this.log = log;
-  }
-
-  FailoverResponse order(FailoverRequest request) {
-    ClusterId cluster = new ClusterId(request.getCluster());
-    for (int i = 0; i < MOST_TRIES; i++) {
-      ClusterView view = log.view(cluster);
-      ClusterState state = view.state();
-      NodeId confirmed = OperatorOrderWriter.primary(state);
-      NodeId to = OperatorOrderWriter.node(state, request.getTo());
-      if (to.equals(confirmed) && state.operation() instanceof Operation.Steady) {
-        return FailoverResponse.newBuilder().setFrom(to.name()).setTo(to.name()).build();
-      }
-      ForcedFailoverPreflight plan = ForcedFailoverPreflight.of(view, to);
-      Optional<Long> underWay = underWay(state, to, request);
-      if (request.getDryRun() || underWay.isPresent() || !isEnough(plan, request)) {
-        return answer(plan, view, underWay.orElse(0L));
-      }
-      EpochCause cause =
-          new EpochCause(plan.from(), view.judgement().verdict(), view.judgement().evidence());
-      ReplicatedCommand command =
-          new ReplicatedCommand.BeginForcedFailover(order(view, plan, request), cause);
-      OptionalLong index = log.submit(cluster, state.revision(), command);
-      if (index.isPresent()) {
-        return answer(plan, view, index.getAsLong());
-      }
+    ClusterView view = clusters.view(request.getCluster());
+    ClusterState state = view.state();
+    NodeId confirmed = ReplicatedClusters.primary(state);
+    NodeId to = ReplicatedClusters.node(state, request.getTo());
+    if (to.equals(confirmed) && state.operation() instanceof Operation.Steady) {
+      return FailoverResponse.newBuilder().setFrom(to.name()).setTo(to.name()).build();
     }
-    throw OperatorOrderWriter.keptChanging();
+    ForcedFailoverPreflight plan = ForcedFailoverPreflight.of(view, to);
+    Optional<Long> underWay = underWay(state, to, request);
+    if (request.getDryRun() || underWay.isPresent() || !isEnough(plan, request)) {
+      return answer(plan, view, underWay.orElse(0L));
+    }
+    EpochCause cause =
+        new EpochCause(plan.from(), view.judgement().verdict(), view.judgement().evidence());
+    ReplicatedCommand command =
+        new ReplicatedCommand.BeginForcedFailover(order(view, plan, request), cause);
+    return answer(plan, view, clusters.change(state, command));
   }
 
   /** Whether the operator has attested and accepted everything that the managers cannot prove. */

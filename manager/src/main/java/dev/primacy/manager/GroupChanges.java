@@ -122,8 +122,9 @@ final class GroupChanges {
               why -> new MemberChangeResult.Failed(why));
       if (result instanceof MemberChangeResult.Failed(String reason)) {
         throw refusal(
-            Reason.NOT_READY,
-            "%s was not removed yet: %s; repeat the command".formatted(manager, reason));
+            Reason.OUTCOME_UNKNOWN,
+            "the removal of %s is not confirmed yet: %s; repeat the command"
+                .formatted(manager, reason));
       }
       LOG.info("{} was removed from the group", manager);
     }
@@ -239,7 +240,7 @@ final class GroupChanges {
             PROOF_SECONDS,
             why -> new LeadershipTransferResult.Failed(why));
     LOG.info("{} is to leave the group, so {} has to lead: {}", leaving, next, result);
-    throw OperatorRequestHandler.notLeading(Optional.of(next));
+    throw ReplicatedClusters.notLeading(Optional.of(next));
   }
 
   /**

@@ -3,35 +3,20 @@ package dev.primacy.manager;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.HandOverRequest;
 import dev.primacy.api.v1.HandOverResponse;
-import dev.primacy.api.v1.HandoverServiceGrpc;
 import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.core.cluster.Switchover;
-import io.grpc.StatusRuntimeException;
-import io.grpc.stub.StreamObserver;
 import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Moves the primary away from a host that shuts down. */
-final class HandoverHandler extends HandoverServiceGrpc.HandoverServiceImplBase {
+record HandoverHandler(Function<SwitchoverRequest, SwitchoverResponse> switchovers) {
 
-  private final Function<SwitchoverRequest, SwitchoverResponse> switchovers;
+  private static final Logger LOG = LoggerFactory.getLogger(HandoverHandler.class);
 
-  HandoverHandler(Function<SwitchoverRequest, SwitchoverResponse> switchovers) {
-    this.switchovers = switchovers;
-  }
-
-  @Override
-  public void handOver(HandOverRequest request, StreamObserver<HandOverResponse> answer) {
-    try {
-      answer.onNext(order(request));
-      answer.onCompleted();
-    } catch (StatusRuntimeException e) {
-      answer.onError(e);
-    }
-  }
-
-  private HandOverResponse order(HandOverRequest request) {
+  HandOverResponse handle(HandOverRequest request) {
     String agent = request.getCluster() + "/" + request.getNode();
     CallerCheck.caller()
         .filter(caller -> !caller.name().equals(agent))
@@ -40,6 +25,10 @@ final class HandoverHandler extends HandoverServiceGrpc.HandoverServiceImplBase 
                   Refusal.Reason.NOT_ALLOWED, caller + " may not move the primary from " + agent)
               .toException();
         });
+    LOG.info(
+        "cluster={} node={} shuts down, and requests a switchover",
+        request.getCluster(),
+        request.getNode());
     SwitchoverResponse ordered =
         switchovers.apply(
             SwitchoverRequest.newBuilder()

@@ -1,6 +1,7 @@
 package dev.primacy.manager;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.primacy.api.v1.AuditServiceGrpc;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.core.cluster.AllClusters;
@@ -19,6 +20,7 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.io.IOException;
 import java.time.Clock;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -32,7 +34,7 @@ public final class Manager implements AutoCloseable {
   private final ControlLoop loop;
   private final PoolerStreams poolers;
   private final HighWaterMarkFile marks;
-  private final OrderRecorder orders;
+  private final AuditQueue history;
   private final Server server;
   private final HttpServer http;
   private final LeadershipMover placement;
@@ -77,31 +79,20 @@ public final class Manager implements AutoCloseable {
             this::fail,
             onTurn);
     poolers = new PoolerStreams(loop::snapshots, log::status, this::post);
-    OperatorQuestions questions =
-        new OperatorQuestions(settings, log, loop::snapshots, peers, agents, poolers);
-    OperatorRequestHandler operators =
-        new OperatorRequestHandler(settings, log, questions, peers, agents, poolers, audit);
-    orders = new OrderRecorder(operators::recordOrder);
-    RecoveryService recoveries =
-        new RecoveryService(
-            settings,
-            member,
-            peers,
-            new ClusterRecovery(agents, id -> log.state().find(id), operators::record, audit),
-            reason -> ended.complete(new End(reason, true)));
-    PeerService peerService =
-        new PeerService(settings, member, log::status, this::post, operators, recoveries);
-    server =
-        serve(
-            settings,
-            List.of(
-                agents,
-                new HandoverHandler(operators::order),
-                operators,
-                recoveries,
-                peerService,
-                poolers,
-                topology));
+    ReplicatedClusters clusters = new ReplicatedClusters(log, loop::snapshots, peers::ping);
+    StatusQueries questions = new StatusQueries(settings, log, clusters, peers, agents, poolers);
+    LeaveGroupHandler leaveGroup =
+        new LeaveGroupHandler(
+            settings, member, peers, reason -> ended.complete(new End(reason, true)));
+    RequestRouter router = new RequestRouter(settings.id(), log::status, peers);
+    List<BindableService> services = new ArrayList<>(List.of(agents, poolers, topology));
+    services.addAll(
+        new RequestRoutes(settings, member, peers, clusters, agents, poolers, questions, leaveGroup)
+            .addTo(router));
+    services.add(
+        new PeerService(settings, member, log::status, this::post, router, leaveGroup::leaveHere));
+    history = new AuditQueue(request -> router.call(AuditServiceGrpc.getRecordMethod(), request));
+    server = serve(settings, services);
     metrics.gauges(
         new ManagerGauges(log::status, loop::snapshots, Manager::now)
             .andThen(page -> page.set(ManagerMetric.SUBSCRIBERS, topology.subscribers()))
@@ -143,7 +134,7 @@ public final class Manager implements AutoCloseable {
       throws IOException {
     HealthStatusManager health = new HealthStatusManager();
     NettyServerBuilder builder =
-        ApiPort.server(settings, orders::add)
+        ApiPort.server(settings, history::add)
             .addService(health.getHealthService())
             .addService(ProtoReflectionServiceV1.newInstance());
     services.forEach(builder::addService);
@@ -201,7 +192,7 @@ public final class Manager implements AutoCloseable {
     placement.close();
     marks.close();
     server.shutdownNow();
-    orders.close();
+    history.close();
     topology.close();
     http.stop(0);
     loop.stop();

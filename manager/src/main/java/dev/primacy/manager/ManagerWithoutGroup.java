@@ -298,7 +298,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
 
   @Override
   public void leave(LeaveRequest request, StreamObserver<LeaveResponse> answer) {
-    RecoveryService.answer(
+    RequestRouter.answer(
         answer,
         () -> {
           leave();
@@ -334,7 +334,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
   private final class Recoveries extends RecoveryServiceGrpc.RecoveryServiceImplBase {
     @Override
     public void leaveGroup(LeaveGroupRequest request, StreamObserver<LeaveGroupResponse> answer) {
-      RecoveryService.answer(
+      RequestRouter.answer(
           answer,
           () -> {
             GroupDissolution end =

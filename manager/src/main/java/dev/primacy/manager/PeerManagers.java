@@ -200,14 +200,14 @@ final class PeerManagers implements AutoCloseable {
   }
 
   /**
-   * Forwards an operator's order to the leader.
+   * Forwards a request to the leader.
    *
-   * @throws io.grpc.StatusRuntimeException if the leader refuses the order, or does not answer
+   * @throws io.grpc.StatusRuntimeException if the leader refuses it, or does not answer
    */
   ForwardResponse forward(ManagerId leader, ForwardRequest request) {
     return ManagerServiceGrpc.newBlockingStub(channelOf(leader))
         .withDeadlineAfter(FORWARD_MILLIS, TimeUnit.MILLISECONDS)
-        .forward(request.toBuilder().setFrom(self.name()).build());
+        .forward(request);
   }
 
   /**

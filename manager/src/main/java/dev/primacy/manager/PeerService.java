@@ -1,7 +1,6 @@
 package dev.primacy.manager;
 
 import dev.primacy.api.ConnectionSecurity;
-import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ForwardRequest;
 import dev.primacy.api.v1.ForwardResponse;
 import dev.primacy.api.v1.LeaveRequest;
@@ -22,7 +21,6 @@ import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.tls.TlsFiles;
 import dev.primacy.wire.ApiEnums;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Optional;
@@ -37,24 +35,24 @@ final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase {
   private final JoinedGroup membership;
   private final Supplier<LogStatus> status;
   private final AgentStreams.Inbox inbox;
-  private final OperatorRequestHandler operators;
-  private final RecoveryService recoveries;
+  private final RequestRouter router;
+  private final Runnable leaveGroup;
 
   PeerService(
       ManagerSettings settings,
       JoinedGroup membership,
       Supplier<LogStatus> status,
       AgentStreams.Inbox inbox,
-      OperatorRequestHandler operators,
-      RecoveryService recoveries) {
+      RequestRouter router,
+      Runnable leaveGroup) {
     this.self = settings.id();
     this.tls = settings.tls();
     this.configured = settings.peers().stream().map(peer -> peer.id().name()).toList();
     this.membership = membership;
     this.status = status;
     this.inbox = inbox;
-    this.operators = operators;
-    this.recoveries = recoveries;
+    this.router = router;
+    this.leaveGroup = leaveGroup;
   }
 
   @Override
@@ -80,82 +78,19 @@ final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase {
     answer.onCompleted();
   }
 
-  /**
-   * Carries out an order that another manager forwarded. It is never forwarded again: two managers
-   * that each take the other for the leader would repeat that forever.
-   */
   @Override
   public void forward(ForwardRequest request, StreamObserver<ForwardResponse> answer) {
-    try {
-      ForwardResponse response =
-          switch (request.getOrderCase()) {
-            case CREATE_CLUSTER ->
-                ForwardResponse.newBuilder()
-                    .setCreateCluster(operators.createHere(request.getCreateCluster()))
-                    .build();
-            case SWITCHOVER ->
-                ForwardResponse.newBuilder()
-                    .setSwitchover(operators.switchoverHere(request.getSwitchover()))
-                    .build();
-            case FAILOVER ->
-                ForwardResponse.newBuilder()
-                    .setFailover(operators.failoverHere(request.getFailover()))
-                    .build();
-            case RESUME_FAILOVERS ->
-                ForwardResponse.newBuilder()
-                    .setResumeFailovers(operators.resumeHere(request.getResumeFailovers()))
-                    .build();
-            case REINIT_NODE ->
-                ForwardResponse.newBuilder()
-                    .setReinitNode(operators.reinitHere(request.getReinitNode()))
-                    .build();
-            case REPLACE_MANAGER ->
-                ForwardResponse.newBuilder()
-                    .setReplaceManager(recoveries.replaceHere(request.getReplaceManager()))
-                    .build();
-            case RECOVER_CLUSTER ->
-                ForwardResponse.newBuilder()
-                    .setRecoverCluster(recoveries.recoverHere(request.getRecoverCluster()))
-                    .build();
-            case ADD_MANAGER ->
-                ForwardResponse.newBuilder()
-                    .setAddManager(recoveries.addHere(request.getAddManager()))
-                    .build();
-            case REMOVE_MANAGER ->
-                ForwardResponse.newBuilder()
-                    .setRemoveManager(recoveries.removeHere(request.getRemoveManager()))
-                    .build();
-            case REMOVE_NODE ->
-                ForwardResponse.newBuilder()
-                    .setRemoveNode(operators.removeHere(request.getRemoveNode()))
-                    .build();
-            case RECORD_ORDER -> {
-              operators.recordOrderHere(request.getRecordOrder());
-              yield ForwardResponse.getDefaultInstance();
-            }
-            case ORDER_NOT_SET ->
-                throw Refusal.of(
-                        Refusal.Reason.BAD_MESSAGE,
-                        "the order was not carried out: it needs a newer version of Primacy on "
-                            + self)
-                    .toException();
-          };
-      answer.onNext(response);
-      answer.onCompleted();
-    } catch (StatusRuntimeException e) {
-      answer.onError(e);
-    }
+    RequestRouter.answer(answer, () -> router.forwarded(request));
   }
 
   @Override
   public void leave(LeaveRequest request, StreamObserver<LeaveResponse> answer) {
-    try {
-      recoveries.leaveHere();
-      answer.onNext(LeaveResponse.getDefaultInstance());
-      answer.onCompleted();
-    } catch (StatusRuntimeException e) {
-      answer.onError(e);
-    }
+    RequestRouter.answer(
+        answer,
+        () -> {
+          leaveGroup.run();
+          return LeaveResponse.getDefaultInstance();
+        });
   }
 
   @Override

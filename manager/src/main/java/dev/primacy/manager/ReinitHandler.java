@@ -3,7 +3,6 @@ package dev.primacy.manager;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
-import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.NodeId;
@@ -13,36 +12,23 @@ import dev.primacy.core.decision.ClusterView;
 import dev.primacy.core.decision.ReinitPreflight;
 import java.util.Optional;
 
-/** Handles operators' orders to replace a standby's data by a copy of the primary's. */
-final class ReinitHandler {
+/** Handles requests to replace a standby's data by a copy of the primary's. */
+record ReinitHandler(ReplicatedClusters clusters) {
 
-  private static final int MOST_TRIES = 5;
+  ReinitNodeResponse handle(ReinitNodeRequest request) {
 
-  private final OperatorOrderWriter log;
-
-  ReinitHandler(OperatorOrderWriter log) {
-    this.log = log;
-  }
-
-  ReinitNodeResponse order(ReinitNodeRequest request) {
-    ClusterId cluster = new ClusterId(request.getCluster());
-    for (int i = 0; i < MOST_TRIES; i++) {
-      ClusterView view = log.view(cluster);
-      ClusterState state = view.state();
-      NodeId node = OperatorOrderWriter.node(state, request.getNode());
-      if (state.nodes().find(node).flatMap(Node::rebuild).isPresent()) {
-        return ReinitNodeResponse.newBuilder().setUnderWay(true).build();
-      }
-      Optional<ReinitPreflight.Obstacle> obstacle = ReinitPreflight.of(view, node);
-      if (obstacle.isPresent()) {
-        throw Refusal.of(Refusal.Reason.NOT_READY, words(obstacle.get(), node)).toException();
-      }
-      if (log.submit(cluster, state.revision(), new OrderRebuild(node, RebuildReason.ORDERED))
-          .isPresent()) {
-        return ReinitNodeResponse.getDefaultInstance();
-      }
+    ClusterView view = clusters.view(request.getCluster());
+    ClusterState state = view.state();
+    NodeId node = ReplicatedClusters.node(state, request.getNode());
+    if (state.nodes().find(node).flatMap(Node::rebuild).isPresent()) {
+      return ReinitNodeResponse.newBuilder().setUnderWay(true).build();
     }
-    throw OperatorOrderWriter.keptChanging();
+    Optional<ReinitPreflight.Obstacle> obstacle = ReinitPreflight.of(view, node);
+    if (obstacle.isPresent()) {
+      throw Refusal.of(Refusal.Reason.NOT_READY, words(obstacle.get(), node)).toException();
+    }
+    clusters.change(state, new OrderRebuild(node, RebuildReason.ORDERED));
+    return ReinitNodeResponse.getDefaultInstance();
   }
 
   private static String words(ReinitPreflight.Obstacle obstacle, NodeId node) {

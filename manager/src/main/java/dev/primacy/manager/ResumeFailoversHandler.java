@@ -2,34 +2,21 @@ package dev.primacy.manager;
 
 import dev.primacy.api.v1.ResumeFailoversRequest;
 import dev.primacy.api.v1.ResumeFailoversResponse;
-import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
 
-/** Handles operators' orders to end the delay of failovers, after the failover budget was spent. */
-final class ResumeFailoversHandler {
+/** Handles requests to end the delay of failovers, after the failover budget was spent. */
+record ResumeFailoversHandler(ReplicatedClusters clusters) {
 
-  private static final int MOST_TRIES = 5;
+  ResumeFailoversResponse handle(ResumeFailoversRequest request) {
 
-  private final OperatorOrderWriter log;
-
-  ResumeFailoversHandler(OperatorOrderWriter log) {
-    this.log = log;
-  }
-
-  ResumeFailoversResponse order(ResumeFailoversRequest request) {
-    ClusterId cluster = new ClusterId(request.getCluster());
-    for (int i = 0; i < MOST_TRIES; i++) {
-      ClusterState state = log.view(cluster).state();
-      if (state.failovers() == 0
-          || log.submit(cluster, state.revision(), new ReplicatedCommand.ResumeFailovers())
-              .isPresent()) {
-        return ResumeFailoversResponse.newBuilder()
-            .setCluster(cluster.name())
-            .setCounted(state.failovers())
-            .build();
-      }
+    ClusterState state = clusters.view(request.getCluster()).state();
+    if (state.failovers() > 0) {
+      clusters.change(state, new ReplicatedCommand.ResumeFailovers());
     }
-    throw OperatorOrderWriter.keptChanging();
+    return ResumeFailoversResponse.newBuilder()
+        .setCluster(request.getCluster())
+        .setCounted(state.failovers())
+        .build();
   }
 }

@@ -8,20 +8,14 @@ import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Operation;
 
 /**
- * Handles operators' orders to restart the server of a standby. Nothing is written to the log,
- * because the node's goal stays the same: its agent starts the server again.
+ * Handles requests to restart the server of a standby. Nothing is written to the log, because the
+ * node's goal stays the same: its agent starts the server again.
  */
-final class ServerRestartHandler {
+record ServerRestartHandler(ReplicatedClusters clusters, AgentStreams agents) {
 
-  private final AgentStreams agents;
-
-  ServerRestartHandler(AgentStreams agents) {
-    this.agents = agents;
-  }
-
-  RestartServerResponse order(ControlLoop.Snapshot snapshot, RestartServerRequest request) {
-    ClusterState state = snapshot.view().state();
-    NodeId node = OperatorOrderWriter.node(state, request.getNode());
+  RestartServerResponse handle(RestartServerRequest request) {
+    ClusterState state = clusters.view(request.getCluster()).state();
+    NodeId node = ReplicatedClusters.node(state, request.getNode());
     if (!(state.operation() instanceof Operation.Steady)) {
       throw notReady("a failover or switchover is in progress; repeat the command when it is over");
     }

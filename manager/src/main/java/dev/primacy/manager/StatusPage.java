@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param problems says in words what is wrong, and what to do
  */
-record StatusPage(OperatorQuestions questions, Function<StatusResponse, List<String>> problems)
+record StatusPage(StatusQueries questions, Function<StatusResponse, List<String>> problems)
     implements HttpHandler {
 
   private static final int OK = 200;
@@ -44,7 +44,7 @@ record StatusPage(OperatorQuestions questions, Function<StatusResponse, List<Str
   /** Returns the names of all clusters, and the state of the wanted one or else of the first. */
   private byte[] state(@Nullable String wanted) {
     List<String> names =
-        questions.snapshots().get().keySet().stream().map(ClusterId::name).toList();
+        questions.clusters().snapshots().keySet().stream().map(ClusterId::name).toList();
     String shown =
         wanted != null && names.contains(wanted) ? wanted : names.stream().findFirst().orElse("");
     StatusResponse status = questions.status(shown);

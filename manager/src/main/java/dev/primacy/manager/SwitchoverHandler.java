@@ -23,15 +23,14 @@ import dev.primacy.wire.ReplayMapper;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.function.Function;
 
 /**
- * Handles operators' orders for a switchover. It reports what prevents the switchover; if nothing
- * does, it writes the order to the log.
+ * Handles requests for a switchover. It reports what prevents the switchover; if nothing does, it
+ * writes the order to the log.
  */
 final class SwitchoverHandler {
 
-  private static final int MOST_TRIES = 5;
   private static final SwitchoverWarning NOBODY_LEFT =
       new SwitchoverWarning(
           SwitchoverWarning.Kind.WRITES_AT_RISK,
@@ -45,64 +44,62 @@ final class SwitchoverHandler {
     List<Optional<ServerActivity>> of(ClusterId cluster, List<NodeId> nodes);
   }
 
-  private final OperatorOrderWriter log;
+  private final ReplicatedClusters clusters;
   private final Inquiry inquiry;
   private final ConnectionTrials trials;
+  private final Function<ClusterId, List<PreflightWarning>> poolerWarnings;
 
-  SwitchoverHandler(OperatorOrderWriter log, Inquiry inquiry, ConnectionTrials.Agents agents) {
-    this.log = log;
+  SwitchoverHandler(
+      ReplicatedClusters clusters,
+      Inquiry inquiry,
+      ConnectionTrials.Agents agents,
+      Function<ClusterId, List<PreflightWarning>> poolerWarnings) {
+    this.clusters = clusters;
     this.inquiry = inquiry;
-    this.trials = new ConnectionTrials(log, agents);
+    this.trials = new ConnectionTrials(clusters, agents);
+    this.poolerWarnings = poolerWarnings;
   }
 
-  static SwitchoverHandler asking(AgentStreams agents, OperatorOrderWriter log) {
-    return new SwitchoverHandler(log, agents.inspections()::of, agents::ask);
-  }
+  SwitchoverResponse handle(SwitchoverRequest request) {
 
-  SwitchoverResponse order(SwitchoverRequest request) {
-    ClusterId cluster = new ClusterId(request.getCluster());
-    for (int i = 0; i < MOST_TRIES; i++) {
-      ClusterView view = log.view(cluster);
-      ClusterState state = view.state();
-      NodeId from = OperatorOrderWriter.primary(state);
-      if (!request.getFrom().isEmpty() && !request.getFrom().equals(from.name())) {
-        return answer(from, from, List.of(), 0).build();
-      }
-      Optional<NodeId> next = next(state).filter(node -> !node.equals(from));
-      NodeId to =
-          request.getTo().isEmpty()
-              ? next.orElseGet(() -> best(view, from))
-              : OperatorOrderWriter.node(state, request.getTo());
-      if (next.filter(to::equals).isPresent()) {
-        return answer(from, to, List.of(), state.history().getLast().id()).build();
-      }
-      if (to.equals(from)) {
-        return answer(from, to, List.of(), 0).build();
-      }
-      trials.of(cluster, to);
-      List<SwitchoverPreflight.Finding> findings = SwitchoverPreflight.of(log.view(cluster), to);
-      boolean clear = findings.stream().allMatch(SwitchoverPreflight.Finding::passed);
-      if (request.getDryRun()) {
-        SwitchoverResponse.Builder plan =
-            answer(from, to, findings, 0).addAllWarnings(warnings(cluster, from, to));
-        if (clear) {
-          WriteGap.ofSwitchover(view, to)
-              .map(ReplayMapper::write)
-              .ifPresentOrElse(plan::setWriteGap, () -> plan.addWarnings(warning(NOBODY_LEFT)));
-        }
-        return plan.build();
-      }
-      if (!clear) {
-        return answer(from, to, findings, 0).build();
-      }
-      Switchover order = new Switchover(from, to, request.getRequestedBy());
-      OptionalLong index =
-          log.submit(cluster, state.revision(), new ReplicatedCommand.PrepareSwitchover(order));
-      if (index.isPresent()) {
-        return answer(from, to, findings, index.getAsLong()).build();
-      }
+    ClusterView view = clusters.view(request.getCluster());
+    ClusterState state = view.state();
+    ClusterId cluster = state.id();
+    NodeId from = ReplicatedClusters.primary(state);
+    if (!request.getFrom().isEmpty() && !request.getFrom().equals(from.name())) {
+      return answer(from, from, List.of(), 0).build();
     }
-    throw OperatorOrderWriter.keptChanging();
+    Optional<NodeId> next = next(state).filter(node -> !node.equals(from));
+    NodeId to =
+        request.getTo().isEmpty()
+            ? next.orElseGet(() -> best(view, from))
+            : ReplicatedClusters.node(state, request.getTo());
+    if (next.filter(to::equals).isPresent()) {
+      return answer(from, to, List.of(), state.history().getLast().id()).build();
+    }
+    if (to.equals(from)) {
+      return answer(from, to, List.of(), 0).build();
+    }
+    trials.of(cluster, to);
+    List<SwitchoverPreflight.Finding> findings =
+        SwitchoverPreflight.of(clusters.view(request.getCluster()), to);
+    boolean clear = findings.stream().allMatch(SwitchoverPreflight.Finding::passed);
+    if (request.getDryRun()) {
+      SwitchoverResponse.Builder plan =
+          answer(from, to, findings, 0).addAllWarnings(warnings(cluster, from, to));
+      if (clear) {
+        WriteGap.ofSwitchover(view, to)
+            .map(ReplayMapper::write)
+            .ifPresentOrElse(plan::setWriteGap, () -> plan.addWarnings(warning(NOBODY_LEFT)));
+      }
+      return plan.addAllWarnings(poolerWarnings.apply(cluster)).build();
+    }
+    if (!clear) {
+      return answer(from, to, findings, 0).build();
+    }
+    Switchover order = new Switchover(from, to, request.getRequestedBy());
+    long operation = clusters.change(state, new ReplicatedCommand.PrepareSwitchover(order));
+    return answer(from, to, findings, operation).build();
   }
 
   /**

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.AgentServiceGrpc;
+import dev.primacy.api.v1.AuditServiceGrpc;
 import dev.primacy.api.v1.HandOverRequest;
+import dev.primacy.api.v1.HandOverResponse;
 import dev.primacy.api.v1.HandoverServiceGrpc;
 import dev.primacy.api.v1.ManagerServiceGrpc;
 import dev.primacy.api.v1.OperatorServiceGrpc;
@@ -63,7 +65,14 @@ class CallerCheckTest {
   private static final List<BindableService> SERVICES =
       List.of(
           new AgentServiceGrpc.AgentServiceImplBase() {},
-          new HandoverHandler(_ -> SwitchoverResponse.getDefaultInstance()),
+          new HandoverServiceGrpc.HandoverServiceImplBase() {
+            @Override
+            public void handOver(HandOverRequest request, StreamObserver<HandOverResponse> answer) {
+              var handler = new HandoverHandler(_ -> SwitchoverResponse.getDefaultInstance());
+              RequestRouter.answer(answer, () -> handler.handle(request));
+            }
+          },
+          new AuditServiceGrpc.AuditServiceImplBase() {},
           new ManagerServiceGrpc.ManagerServiceImplBase() {},
           new PoolerServiceGrpc.PoolerServiceImplBase() {},
           new OperatorServiceGrpc.OperatorServiceImplBase() {
@@ -150,7 +159,7 @@ class CallerCheckTest {
     boolean refused = end.getStatus().getCode() == Status.Code.PERMISSION_DENIED;
     assertThat(refused)
         .as(end.getMessage())
-        .isEqualTo(!CallerCheck.allows(role, String.valueOf(method.getServiceName())));
+        .isEqualTo(!CallRules.of(method).allowed().contains(role));
   }
 
   private static final class Bytes implements MethodDescriptor.Marshaller<byte[]> {
@@ -186,6 +195,14 @@ class CallerCheckTest {
   }
 
   @Test
+  void anRpcWithoutOptionsAllowsNobody() {
+    var undeclared =
+        OperatorServiceGrpc.getStatusMethod().toBuilder().setSchemaDescriptor(null).build();
+
+    assertThat(CallRules.of(undeclared).allowed()).isEmpty();
+  }
+
+  @Test
   void aHugeMessageIsRefused() {
     var operator = OperatorServiceGrpc.newBlockingStub(CHANNELS.get(CertificateRole.OPERATOR));
     SwitchoverRequest huge = SwitchoverRequest.newBuilder().setTo("n".repeat(300_000)).build();
@@ -217,7 +234,7 @@ class CallerCheckTest {
       for (MethodDescriptor<?, ?> method : methods(service.bindService())) {
         table.append("| `").append(method.getFullMethodName()).append("` |");
         for (CertificateRole role : CertificateRole.values()) {
-          boolean allowed = CallerCheck.allows(role, String.valueOf(method.getServiceName()));
+          boolean allowed = CallRules.of(method).allowed().contains(role);
           table.append(allowed ? " yes |" : " |");
         }
         table.append("\n");

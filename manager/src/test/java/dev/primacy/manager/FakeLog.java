@@ -10,20 +10,50 @@ import dev.primacy.consensus.SubmissionResult;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.core.given.ClusterBuilder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
  * A log that commits nothing, has the status that the test sets, and records leadership transfers.
  */
-final class FakeLog implements ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> {
+class FakeLog implements ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> {
 
   LogStatus status =
       new LogStatus(LogStatus.Role.NONE, 0, Optional.empty(), -1, -1, List.of(), -1, true);
   final List<ManagerId> handedTo = new ArrayList<>();
+
+  /** Returns the clusters of a leader whose log applies each command to this cluster at once. */
+  static ReplicatedClusters applyingTo(ClusterBuilder cluster) {
+    FakeLog log =
+        new FakeLog() {
+          @Override
+          public CompletionStage<SubmissionResult<AllClusters.Outcome>> submit(
+              Entry entry, long term) {
+            var change = (Entry.Change.InCluster) entry.change();
+            if (change.basis() != cluster.state().revision()) {
+              return CompletableFuture.completedStage(
+                  new SubmissionResult.Applied<>(0, term, AllClusters.Outcome.STALE));
+            }
+            long index = cluster.apply(change.command()).state().revision();
+            return CompletableFuture.completedStage(
+                new SubmissionResult.Applied<>(index, term, AllClusters.Outcome.DONE));
+          }
+        };
+    return new ReplicatedClusters(
+        log,
+        () ->
+            new TreeMap<>(
+                Map.of(
+                    cluster.state().id(),
+                    new ControlLoop.Snapshot(cluster.view(), Optional.empty()))),
+        TreeMap::new);
+  }
 
   @Override
   public CompletionStage<SubmissionResult<AllClusters.Outcome>> submit(Entry command, long term) {

@@ -15,10 +15,10 @@ final class FeatureLevelTest {
   @Test
   void newKindsOfEntriesWaitForAManagerThatIsOldOrSilent() {
     for (Optional<PingResponse> answer : List.of(level(1), Optional.<PingResponse>empty())) {
-      assertThatThrownBy(() -> OperatorRequestHandler.requireUpgraded(OTHER, answer))
+      assertThatThrownBy(() -> ReplicatedClusters.requireUpgraded(OTHER, answer))
           .hasMessageContaining("first start m2 with this version");
     }
-    OperatorRequestHandler.requireUpgraded(OTHER, level(AllClusters.NEWEST_LEVEL));
+    ReplicatedClusters.requireUpgraded(OTHER, level(AllClusters.NEWEST_LEVEL));
   }
 
   private static Optional<PingResponse> level(int level) {

@@ -6,16 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.api.v1.FailoverRequest;
 import dev.primacy.api.v1.FailoverResponse;
 import dev.primacy.api.v1.Fencing;
-import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ForcedFailover;
 import dev.primacy.core.cluster.Operation;
-import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.Verdict;
-import dev.primacy.core.decision.ClusterView;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** Tests how the leader handles an operator's order for a forced failover. */
@@ -29,29 +25,14 @@ final class ForcedFailoverHandlerTest {
           .silent("a", 60_000)
           .given(v -> v.judged(Verdict.UNREACHABLE).sampled("1:140"));
 
-  private final ForcedFailoverHandler desk =
-      new ForcedFailoverHandler(
-          new OperatorOrderWriter() {
-            @Override
-            public ClusterView view(ClusterId id) {
-              return cluster.view();
-            }
-
-            @Override
-            public OptionalLong submit(ClusterId id, long basis, ReplicatedCommand command) {
-              if (basis != cluster.state().revision()) {
-                return OptionalLong.empty();
-              }
-              return OptionalLong.of(cluster.apply(command).state().revision());
-            }
-          });
+  private final ForcedFailoverHandler desk = new ForcedFailoverHandler(FakeLog.applyingTo(cluster));
 
   private static FailoverRequest.Builder to(String node) {
     return FailoverRequest.newBuilder().setCluster("orders").setTo(node).setRequestedBy("ada");
   }
 
   private FailoverResponse order(FailoverRequest.Builder request) {
-    return desk.order(request.build());
+    return desk.handle(request.build());
   }
 
   private Optional<ForcedFailover> ordered() {

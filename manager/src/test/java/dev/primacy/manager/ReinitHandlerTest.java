@@ -6,14 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
-import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.RebuildReason;
-import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.decision.ClusterView;
 import dev.primacy.core.given.ClusterBuilder;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** Tests when a standby may be cloned by an operator's order. */
@@ -23,19 +19,8 @@ final class ReinitHandlerTest {
       aCluster().withPrimary("a").withStandby("b").withStandby("c");
 
   private ReinitNodeResponse order(String node) {
-    return new ReinitHandler(
-            new OperatorOrderWriter() {
-              @Override
-              public ClusterView view(ClusterId id) {
-                return cluster.view();
-              }
-
-              @Override
-              public OptionalLong submit(ClusterId id, long basis, ReplicatedCommand command) {
-                return OptionalLong.of(cluster.apply(command).state().revision());
-              }
-            })
-        .order(ReinitNodeRequest.newBuilder().setCluster("orders").setNode(node).build());
+    return new ReinitHandler(FakeLog.applyingTo(cluster))
+        .handle(ReinitNodeRequest.newBuilder().setCluster("orders").setNode(node).build());
   }
 
   @Test

@@ -8,10 +8,7 @@ import dev.primacy.api.v1.PreflightWarningKind;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
-import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.decision.ClusterView;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.node.ServerActivity;
 import dev.primacy.core.observation.ProbeResult.Answer;
@@ -19,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -40,26 +36,17 @@ final class SwitchoverHandlerTest {
 
   private final SwitchoverHandler desk =
       new SwitchoverHandler(
-          new OperatorOrderWriter() {
-            @Override
-            public ClusterView view(ClusterId id) {
-              return cluster.view();
-            }
-
-            @Override
-            public OptionalLong submit(ClusterId id, long basis, ReplicatedCommand command) {
-              return OptionalLong.of(cluster.apply(command).state().revision());
-            }
-          },
+          FakeLog.applyingTo(cluster),
           (_, nodes) -> {
             asked.addAll(nodes);
             return found;
           },
           (_, standby, node, _) ->
-              cluster.given(v -> v.asked(node.name(), standby.name(), connection)));
+              cluster.given(v -> v.asked(node.name(), standby.name(), connection)),
+          _ -> List.of());
 
   private SwitchoverResponse order(boolean dryRun) {
-    return desk.order(
+    return desk.handle(
         SwitchoverRequest.newBuilder()
             .setCluster("orders")
             .setTo("b")

@@ -94,7 +94,7 @@ class TlsIT {
         .untilAsserted(() ->
             assertThat(String.join("\n", Run.of(cluster, "history").out()))
                 .containsPattern("operator local at 127.0.0.1 +CreateCluster.* answered")
-                .containsPattern("RemoveNode node=n. +error: .* it is the primary"));
+                .containsPattern("RemoveNode node=n. +refused: .* it is the primary"));
   }
 
   @Test

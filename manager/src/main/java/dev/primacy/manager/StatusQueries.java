@@ -5,12 +5,12 @@ import dev.primacy.api.v1.ExplainResponse;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.NodeProblem;
 import dev.primacy.api.v1.PreflightWarning;
+import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.Entry;
-import dev.primacy.core.cluster.Names;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.OperationRecord;
 import dev.primacy.core.decision.ClusterView;
@@ -29,17 +29,22 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** Answers the requests that change nothing, from the newest state that this manager has seen. */
-record OperatorQuestions(
+record StatusQueries(
     ManagerSettings settings,
     ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> log,
-    Supplier<SortedMap<ClusterId, Snapshot>> snapshots,
+    ReplicatedClusters clusters,
     PeerManagers peers,
     AgentStreams agents,
     PoolerStreams poolers) {
+
+  StatusResponse status(StatusRequest request) {
+    return request.getInspect()
+        ? inspectedStatus(request.getCluster())
+        : status(request.getCluster());
+  }
 
   /** Returns the state of the managers and of one cluster, or of all if the name is empty. */
   StatusResponse status(String cluster) {
@@ -48,7 +53,7 @@ record OperatorQuestions(
             .setAnsweredBy(settings.id().name())
             .setInsecureNetwork(settings.isExposed());
     for (Snapshot snapshot :
-        cluster.isEmpty() ? snapshots.get().values() : List.of(snapshot(cluster))) {
+        cluster.isEmpty() ? clusters.snapshots().values() : List.of(clusters.snapshot(cluster))) {
       ClusterId id = snapshot.view().state().id();
       response.addClusters(
           ClusterStatusMapper.of(snapshot.view(), snapshot.waiting()).toBuilder()
@@ -60,12 +65,12 @@ record OperatorQuestions(
   }
 
   /** Also asks the agents what applications would lack on another primary, all clusters at once. */
-  StatusResponse inspectedStatus(String cluster) {
+  private StatusResponse inspectedStatus(String cluster) {
     StatusResponse.Builder response = status(cluster).toBuilder();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var found =
           response.getClustersList().stream()
-              .map(each -> snapshot(each.getName()).view())
+              .map(each -> clusters.snapshot(each.getName()).view())
               .map(view -> CompletableFuture.supplyAsync(() -> warnings(view), threads))
               .toList();
       for (int i = 0; i < found.size(); i++) {
@@ -91,7 +96,7 @@ record OperatorQuestions(
   }
 
   ExplainResponse explain(ExplainRequest request) {
-    Snapshot snapshot = snapshot(request.getCluster());
+    Snapshot snapshot = clusters.snapshot(request.getCluster());
     ClusterView view = snapshot.view();
     ExplainResponse.Builder response =
         ExplainResponse.newBuilder()
@@ -110,7 +115,7 @@ record OperatorQuestions(
 
   HistoryResponse history(String cluster) {
     HistoryResponse.Builder response = HistoryResponse.newBuilder().setCluster(cluster);
-    snapshot(cluster).view().state().history().stream()
+    clusters.snapshot(cluster).view().state().history().stream()
         .map(OperationMapper::write)
         .forEach(response::addOperations);
     log.state().orders().stream()
@@ -126,22 +131,14 @@ record OperatorQuestions(
    */
   private SortedMap<ClusterId, SortedSet<NodeId>> lost() {
     SortedMap<ClusterId, SortedSet<NodeId>> lost = new TreeMap<>(agents.lost());
-    snapshots
-        .get()
+    clusters
+        .snapshots()
         .forEach((id, snapshot) -> {
           if (snapshot.view().isSuperseded()) {
             lost.put(id, new TreeSet<>(agents.heard(id).keySet()));
           }
         });
     return lost;
-  }
-
-  Snapshot snapshot(String cluster) {
-    Snapshot snapshot = Names.isName(cluster) ? snapshots.get().get(new ClusterId(cluster)) : null;
-    if (snapshot == null) {
-      throw UnknownClusterRefusal.named(cluster, snapshots.get().keySet()).toException();
-    }
-    return snapshot;
   }
 
   private static Optional<NodeProblem> nodeProblem(ClusterView view, NodeId id) {

@@ -10,12 +10,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes answered orders to the Raft log, in the background and in their order. Some orders are
- * given while no manager leads, so it repeats each one until there is a leader.
+ * Writes answered requests to the Raft log, in the background and in their order. Some requests are
+ * made while no manager leads, so it repeats each one until there is a leader.
  */
-final class OrderRecorder implements AutoCloseable {
+final class AuditQueue implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(OrderRecorder.class);
+  private static final Logger LOG = LoggerFactory.getLogger(AuditQueue.class);
   private static final int MOST_WAITING = 100;
   private static final Duration PAUSE = Duration.ofMillis(500);
 
@@ -23,23 +23,24 @@ final class OrderRecorder implements AutoCloseable {
   private final Thread thread;
 
   /**
-   * @param log writes one order, or throws {@link StatusRuntimeException}
+   * @param log writes one request, or throws {@link StatusRuntimeException}
    */
-  OrderRecorder(Consumer<OrderRecord> log) {
-    thread = Thread.ofVirtual().name("orders").start(() -> run(log));
+  AuditQueue(Consumer<OrderRecord> log) {
+    thread = Thread.ofVirtual().name("audit").start(() -> run(log));
   }
 
-  void add(OrderRecord order) {
-    if (!waiting.offer(order)) {
-      LOG.warn("too many orders wait for a leader, so the history will lack: {}", order.getOrder());
+  void add(OrderRecord request) {
+    if (!waiting.offer(request)) {
+      LOG.warn(
+          "too many requests wait for a leader, so the history will lack: {}", request.getOrder());
     }
   }
 
   private void run(Consumer<OrderRecord> log) {
     try {
       while (true) {
-        OrderRecord order = waiting.take();
-        while (!isWritten(order, log)) {
+        OrderRecord request = waiting.take();
+        while (!isWritten(request, log)) {
           Thread.sleep(PAUSE);
         }
       }
@@ -48,12 +49,12 @@ final class OrderRecorder implements AutoCloseable {
     }
   }
 
-  private static boolean isWritten(OrderRecord order, Consumer<OrderRecord> log) {
+  private static boolean isWritten(OrderRecord request, Consumer<OrderRecord> log) {
     try {
-      log.accept(order);
+      log.accept(request);
       return true;
     } catch (StatusRuntimeException e) {
-      LOG.debug("an order is not in the history yet", e);
+      LOG.debug("a request is not in the history yet", e);
       return false;
     }
   }
