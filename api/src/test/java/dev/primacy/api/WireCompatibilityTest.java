@@ -9,9 +9,7 @@ import com.google.protobuf.Descriptors.DescriptorValidationException;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import dev.primacy.api.v1.AgentProto;
 import dev.primacy.api.v1.DomainProto;
-import dev.primacy.api.v1.FailoverProto;
 import dev.primacy.api.v1.InspectionProto;
-import dev.primacy.api.v1.MaintenanceProto;
 import dev.primacy.api.v1.ManagerProto;
 import dev.primacy.api.v1.OperationProto;
 import dev.primacy.api.v1.OperatorProto;
@@ -43,14 +41,12 @@ class WireCompatibilityTest {
         TopologyProto.getDescriptor(),
         AgentProto.getDescriptor(),
         OperationProto.getDescriptor(),
-        FailoverProto.getDescriptor(),
         OperatorProto.getDescriptor(),
         OptionsProto.getDescriptor(),
         ManagerProto.getDescriptor(),
         RecoveryProto.getDescriptor(),
         PolicyProto.getDescriptor(),
         PoolerProto.getDescriptor(),
-        MaintenanceProto.getDescriptor(),
         InspectionProto.getDescriptor());
   }
 
