@@ -69,8 +69,7 @@
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- One JVM for each class, because some tests enter another network namespace and cannot leave it. -->
-          <reuseForks>false</reuseForks>
+          <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
             <primacy.launcher>${project.basedir}/../../primacy</primacy.launcher>
             <primacy.program>${project.basedir}/../../cli/target</primacy.program>
@@ -82,41 +81,52 @@
             <PRIMACY_JAVA_OPTS>${huge.pages} -XX:CompileThresholdScaling=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining</PRIMACY_JAVA_OPTS>
           </environmentVariables>
         </configuration>
-        <executions>
-          <execution>
-            <id>default</id>
-            <configuration>
-              <excludedGroups>shared-cluster,shared-hosts</excludedGroups>
-            </configuration>
-          </execution>
-          <execution>
-            <id>tests that share one cluster</id>
-            <goals>
-              <goal>integration-test</goal>
-              <goal>verify</goal>
-            </goals>
-            <configuration>
-              <groups>${it.tags} &amp; shared-cluster</groups>
-              <reuseForks>true</reuseForks>
-              <runOrder>alphabetical</runOrder>
-              <summaryFile>${project.build.directory}/failsafe-reports/shared-cluster.xml</summaryFile>
-            </configuration>
-          </execution>
-          <execution>
-            <id>tests that share one cluster on hosts</id>
-            <goals>
-              <goal>integration-test</goal>
-              <goal>verify</goal>
-            </goals>
-            <configuration>
-              <groups>${it.tags} &amp; shared-hosts</groups>
-              <reuseForks>true</reuseForks>
-              <runOrder>alphabetical</runOrder>
-              <summaryFile>${project.build.directory}/failsafe-reports/shared-hosts.xml</summaryFile>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>full</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default</id>
+                <configuration>
+                  <excludedGroups>shared-cluster,shared-hosts</excludedGroups>
+                  <!-- One JVM for each class, because some tests enter another network namespace and cannot leave it. -->
+                  <reuseForks>false</reuseForks>
+                </configuration>
+              </execution>
+              <execution>
+                <id>tests that share one cluster</id>
+                <goals>
+                  <goal>integration-test</goal>
+                  <goal>verify</goal>
+                </goals>
+                <configuration>
+                  <groups>shared-cluster</groups>
+                  <summaryFile>${project.build.directory}/failsafe-reports/shared-cluster.xml</summaryFile>
+                </configuration>
+              </execution>
+              <execution>
+                <id>tests that share one cluster on hosts</id>
+                <goals>
+                  <goal>integration-test</goal>
+                  <goal>verify</goal>
+                </goals>
+                <configuration>
+                  <groups>shared-hosts</groups>
+                  <summaryFile>${project.build.directory}/failsafe-reports/shared-hosts.xml</summaryFile>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -21,7 +21,6 @@ import java.util.concurrent.FutureTask;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.SSLSocket;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,7 +54,7 @@ class TlsFilesTest {
   }
 
   /** Connects a client to a server. Returns the holder of the certificate that the server saw. */
-  private static CertificateHolder connect(SSLContext server, SSLContext client) throws Exception {
+  static CertificateHolder connect(SSLContext server, SSLContext client) throws Exception {
     try (SSLServerSocket port =
         (SSLServerSocket)
             server
@@ -155,21 +154,6 @@ class TlsFilesTest {
         TlsFiles.open(old, AGENT, ignored -> {}).context(Set.of(CertificateRole.MANAGER));
 
     assertThatThrownBy(() -> connect(manager, agent)).isInstanceOf(IOException.class);
-  }
-
-  @Test
-  void theDocumentedCommandsOfOpensslMakeAUsableCertificate(@TempDir Path own) throws Exception {
-    Assumptions.assumeTrue(
-        Files.isExecutable(Path.of("/usr/bin/openssl")), "openssl is missing: apt install openssl");
-    String page = Files.readString(Path.of("../docs/guides/security.md"));
-    int begin = page.indexOf("umask", page.indexOf("With `openssl`"));
-    String commands = page.substring(begin, page.indexOf("```", begin));
-    assertThat(new ProcessBuilder("sh", "-ec", commands).directory(own.toFile()).start().waitFor())
-        .isZero();
-
-    SSLContext manager =
-        TlsFiles.open(own, MANAGER, warnings::add).context(Set.of(CertificateRole.MANAGER));
-    assertThat(connect(manager, manager)).isEqualTo(MANAGER);
   }
 
   @Test

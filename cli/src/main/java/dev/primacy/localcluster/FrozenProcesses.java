@@ -32,7 +32,8 @@ public final class FrozenProcesses implements AutoCloseable {
    */
   private static void signal(String signal, List<ProcessHandle> processes) {
     List<ProcessHandle> alive = processes.stream().filter(ProcessHandle::isAlive).toList();
-    List<String> command = new ArrayList<>(List.of("kill", signal));
+    // The shell's own kill, because a small system has no such program.
+    List<String> command = new ArrayList<>(List.of("sh", "-c", "kill \"$@\"", "sh", signal));
     alive.forEach(process -> command.add(Long.toString(process.pid())));
     if (alive.isEmpty()) {
       return;

@@ -29,7 +29,10 @@ final class HouseRules {
               .in(HouseRules::isTest),
           line(
               "a mocking library: write a fake", "import .*(mockito|easymock|jmockit|powermock).*"),
-          line("a test switched off without a reason", "\\s*@Disabled\\s*").in(HouseRules::isTest),
+          line(
+                  "a test that may be skipped: let it fail, and name what it needs in .ci/tools",
+                  ".*\\borg\\.(junit|assertj|opentest4j)\\..*(Assumptions|Disabled|Enabled|ExecutionCondition|TestAborted).*")
+              .in(HouseRules::isTest),
           line("an author: the history knows", "\\s*\\*? ?@author .*"),
           line(
               "commented-out code",

@@ -68,7 +68,9 @@ final class HouseRulesTest {
           a registry                 | pom.xml                         | https://repo.mav~en.example
           a sleep in a test          | agent/src/test/java/ATest.java  | Thread.sl~eep(10);
           a mock                     | agent/src/test/java/ATest.java  | import org.mock~ito.Mock;
-          a test that never runs     | agent/src/test/java/ATest.java  | @Disa~bled
+          a test that never runs     | agent/src/test/java/ATest.java  | import org.ju~nit.jupiter.api.Disabled;
+          an assumption              | agent/src/test/java/ATest.java  | import org.ju~nit.jupiter.api.Assumptions;
+          a test with a condition    | agent/src/test/java/ATest.java  | import org.ju~nit.jupiter.api.condition.EnabledIf;
           an author                  | core/src/main/java/A.java       | * @aut~hor somebody
           code in a comment          | core/src/main/java/A.java       | // retu~rn total;
           a default in core          | core/src/main/java/A.java       | defau~lt -> this;
