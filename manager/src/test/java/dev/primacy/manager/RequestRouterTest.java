@@ -16,7 +16,7 @@ import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
-import dev.primacy.tls.PrivateCa;
+import dev.primacy.tls.TestCa;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
@@ -64,9 +64,9 @@ final class RequestRouterTest {
 
   @BeforeAll
   static void issueCertificates() throws IOException {
-    PrivateCa ca = PrivateCa.create(directory);
-    ca.issue(new CertificateHolder(CertificateRole.MANAGER, "m"), List.of(), 1);
-    ca.issue(new CertificateHolder(CertificateRole.OPERATOR, "ada"), List.of(), 1);
+    TestCa ca = TestCa.create(directory);
+    ca.issue(new CertificateHolder(CertificateRole.MANAGER, "m"), 1);
+    ca.issue(new CertificateHolder(CertificateRole.OPERATOR, "ada"), 1);
   }
 
   @BeforeEach
