@@ -12,7 +12,7 @@ from primacy.v1 import topology_pb2
 
 cluster, *managers = sys.argv[1:]
 seen = topology_pb2.TopologyPoint(cluster=cluster)
-# Without pings, a manager whose host is lost would never be noticed.
+# Without pings, a manager whose host is lost would never be noticed. A manager allows one a second.
 PINGS = [("grpc.keepalive_time_ms", 2000), ("grpc.keepalive_timeout_ms", 2000), ("grpc.http2.max_pings_without_data", 0)]
 
 

@@ -12,8 +12,6 @@
   <logger name="org.apache.ratis" level="WARN" />
   <!-- It logs a line for each call that the other side ends or damages. -->
   <logger name="org.apache.ratis.grpc.server.GrpcServerProtocolService" level="ERROR" />
-  <!-- With -Dprimacy.log.commits=DEBUG, the leader logs each commit. Local clusters do that. -->
-  <logger name="dev.primacy.consensus.RatisStateMachine" level="${primacy.log.commits:-INFO}" />
   <!-- The benchmark cuts its connections on purpose. -->
   <logger name="com.zaxxer.hikari" level="ERROR" />
   <root level="INFO">

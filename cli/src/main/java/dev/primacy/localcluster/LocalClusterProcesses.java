@@ -27,8 +27,6 @@ final class LocalClusterProcesses {
   static final String LOG = "log";
 
   private static final Duration FIRST_RUN = Duration.ofMinutes(1);
-  // A benchmark reads the time of a commit from the leader's log.
-  private static final String LOG_COMMITS = "-Dprimacy.log.commits=DEBUG";
 
   private final LocalClusterLayout plan;
   private final Path launcher;
@@ -80,7 +78,7 @@ final class LocalClusterProcesses {
         "PRIMACY_JAVA_HOME",
         javaHome(),
         "PRIMACY_JAVA_OPTS",
-        LOG_COMMITS + " " + System.getenv().getOrDefault("PRIMACY_JAVA_OPTS", ""),
+        System.getenv().getOrDefault("PRIMACY_JAVA_OPTS", ""),
         "PRIMACY_CACHE",
         learns || StartupCacheTraining.isInUse() ? "" : "off");
   }

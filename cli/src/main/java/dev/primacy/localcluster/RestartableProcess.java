@@ -124,7 +124,6 @@ final class RestartableProcess {
       return Files.readString(log, StandardCharsets.UTF_8)
           .lines()
           .filter(line -> !line.isBlank() && !line.startsWith("\tat "))
-          .filter(line -> !line.contains(" DEBUG "))
           .reduce((_, line) -> line)
           .orElse("its log is empty");
     } catch (IOException e) {

@@ -3,6 +3,7 @@ package dev.primacy.consensus;
 import dev.primacy.tls.ConnectionLimit;
 import java.net.InetSocketAddress;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelFutureListener;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter;
 import org.apache.ratis.thirdparty.io.netty.channel.ServerChannel;
@@ -40,7 +41,8 @@ final class RaftPortLimiter extends ChannelInboundHandlerAdapter {
       connection.closeFuture().addListener(_ -> limit.closed(caller));
       context.fireChannelRead(connection);
     } else {
-      connection.unsafe().closeForcibly();
+      // Netty closes only a connection that has a thread.
+      context.channel().eventLoop().register(connection).addListener(ChannelFutureListener.CLOSE);
     }
   }
 }

@@ -118,9 +118,6 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
   @Override
   public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
     LogEntryProto entry = transaction.getLogEntry();
-    if (leads) {
-      LOG.debug("the log entry {} is committed", entry.getIndex());
-    }
     byte[] bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
     return switch (entries.step(progress, bytes, entry.getTerm(), entry.getIndex())) {
       case Step.Moved<S>(var after, var result, var hashed) -> {

@@ -62,7 +62,11 @@ public final class Manager implements AutoCloseable {
     Metrics metrics = Metrics.ofManager(settings.id().name());
     log = new InstrumentedReplicatedLog<>(member.log(), metrics);
     topology =
-        new TopologyPublisher(settings.id(), log::status, ApiPort::threadOfCall, System::nanoTime);
+        new TopologyPublisher(
+            settings.id(),
+            log::status,
+            TopologyPublisher.MOST_SUBSCRIBERS,
+            ApiPort::awaitNetworkThreads);
     AgentStreams agents =
         new AgentStreams(
             settings.id(), cluster -> log.state().find(cluster), this::post, log::status, metrics);

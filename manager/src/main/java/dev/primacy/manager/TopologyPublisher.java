@@ -22,24 +22,21 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
  * Sends the topology to subscribers. Every manager does this, with or without a leader.
  *
- * <p>The threads of the API port send the updates, to each subscriber only as fast as it reads. So
+ * <p>The {@link TopologySender} sends the updates, to each subscriber only as fast as it reads. So
  * the control thread never waits for a subscriber.
  */
 final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBase
@@ -60,27 +57,24 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
   // What subscribers are sent. It takes the newest lag from the topologies with each heartbeat.
   private final AtomicReference<PublishedTopologies> offered =
       new AtomicReference<>(PublishedTopologies.NONE);
-  private final Supplier<ScheduledExecutorService> threadOfCall;
-  private final LongSupplier nanoTime;
-  private final Map<ScheduledExecutorService, TopologySender> senders = new ConcurrentHashMap<>();
-  private final Semaphore room = new Semaphore(MOST_SUBSCRIBERS);
-  // Ratis may be slow to tell its status, and the port's threads must not wait for it.
+  private final TopologySender sender;
+  private final int mostSubscribers;
+  private final Semaphore room;
+  // Ratis may be slow to tell its status, and the sender must not wait for it.
   private final ScheduledExecutorService heartbeats =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("topology").daemon().factory());
 
   /**
-   * @param threadOfCall returns the thread that serves the connection of the current call
+   * @param awaitNetwork waits until the network threads have caught up
    */
   TopologyPublisher(
-      ManagerId self,
-      Supplier<LogStatus> log,
-      Supplier<ScheduledExecutorService> threadOfCall,
-      LongSupplier nanoTime) {
+      ManagerId self, Supplier<LogStatus> log, int mostSubscribers, Runnable awaitNetwork) {
     this.self = self;
     this.log = log;
-    this.threadOfCall = threadOfCall;
-    this.nanoTime = nanoTime;
+    this.mostSubscribers = mostSubscribers;
+    room = new Semaphore(mostSubscribers);
+    sender = new TopologySender(offered::get, awaitNetwork);
     var _ =
         heartbeats.scheduleWithFixedDelay(
             this::beat, HEARTBEAT_MILLIS, HEARTBEAT_MILLIS, TimeUnit.MILLISECONDS);
@@ -100,16 +94,8 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
     ClusterTopology before = topologies.put(topology.cluster(), topology);
     if (before == null || !before.equalsButForLag(topology)) {
       offered.updateAndGet(all -> all.with(List.of(topology)));
-      boolean urgent = before == null || concernsWrites(before, topology);
-      senders.values().forEach(sender -> sender.changed(urgent));
+      sender.changed();
     }
-  }
-
-  /** Whether a subscriber has to hold its writes, to leave the primary, or may write again. */
-  private static boolean concernsWrites(ClusterTopology before, ClusterTopology after) {
-    return !before.primary().equals(after.primary())
-        || !before.epoch().equals(after.epoch())
-        || !before.begun().equals(after.begun());
   }
 
   /**
@@ -119,7 +105,7 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
   void withdraw(ClusterId cluster) {
     if (topologies.remove(cluster) != null) {
       offered.updateAndGet(all -> all.without(cluster));
-      senders.values().forEach(sender -> sender.disconnect(cluster, unknown(cluster.name())));
+      sender.disconnect(cluster, unknown(cluster.name()));
     }
   }
 
@@ -162,18 +148,14 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
           Status.RESOURCE_EXHAUSTED
               .withDescription(
                   "manager %s has %d subscribers already; use another manager"
-                      .formatted(self, MOST_SUBSCRIBERS))
+                      .formatted(self, mostSubscribers))
               .asException());
       return;
     }
-    TopologySender sender =
-        senders.computeIfAbsent(
-            threadOfCall.get(), thread -> new TopologySender(thread, offered::get, nanoTime));
     sender.add(
         (ServerCallStreamObserver<WatchTopologyResponse>) answer,
-        DataFrameInterceptor.ofCall(),
         feed,
-        () -> heartbeat(status),
+        heartbeat(status),
         room::release);
     // The cluster may have been withdrawn since the check above.
     feed.only()
@@ -192,18 +174,19 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
   }
 
   int subscribers() {
-    return MOST_SUBSCRIBERS - room.availablePermits();
+    return mostSubscribers - room.availablePermits();
   }
 
   @Override
   public void close() {
     heartbeats.shutdownNow();
+    sender.close();
   }
 
   private void beat() {
-    LogStatus status = log.get();
+    TopologyHeartbeat heartbeat = heartbeat(log.get());
     offered.updateAndGet(all -> all.with(topologies.values()));
-    senders.values().forEach(sender -> sender.beat(() -> heartbeat(status)));
+    sender.beat(heartbeat);
   }
 
   private TopologyHeartbeat heartbeat(LogStatus status) {

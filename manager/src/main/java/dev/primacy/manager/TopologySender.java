@@ -1,7 +1,5 @@
 package dev.primacy.manager;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnknownFieldSet;
 import dev.primacy.api.v1.TopologyHeartbeat;
 import dev.primacy.api.v1.WatchTopologyResponse;
 import dev.primacy.core.cluster.ClusterId;
@@ -12,84 +10,59 @@ import dev.primacy.core.control.TopologySubscriber.UpdatePart;
 import dev.primacy.wire.TopologyMapper;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.IdentityHashMap;
-import java.util.Iterator;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the topology to the subscribers whose connections one thread serves. It works on that
- * thread, because handing each message to another thread is much slower.
+ * Sends the topology to all subscribers in turn, on a thread of its own. No method waits.
  *
- * <p>A round gives each subscriber the newest state. A round with thousands of subscribers takes
- * long enough to slow down a failover. So the sender rests after each round of changes, unless a
- * change is urgent. With few subscribers, rounds and rests take almost no time.
+ * <p>The thread's queue holds subscribers, each at most once, and no messages. In its turn, a
+ * subscriber gets the newest state, if gRPC says that it is ready. So a slow subscriber skips
+ * states, and needs little memory.
  */
-final class TopologySender {
+final class TopologySender implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(TopologySender.class);
 
-  private static final long LONGEST_REST_NANOS = Duration.ofMillis(500).toNanos();
-  // The holder of a virtual IP address expects a message every 1.5 s.
-  private static final long HEARTBEAT_REST_NANOS = Duration.ofMillis(250).toNanos();
-  private static final int REST_PER_WORK = 3;
-  // Agents share the thread. Their messages wait for at most so many subscribers, or this long.
-  static final int BATCH = 50;
-  private static final long BATCH_NANOS = Duration.ofMillis(5).toNanos();
-  private static final int MOST_CACHED_PARTS = 2000; // a few MiB
+  /** Agents share the network threads. Their reports wait for at most so many messages. */
+  static final int MOST_QUEUED_MESSAGES = 200;
 
-  private final ScheduledExecutorService thread;
+  // A subscriber with more unsent bytes is not ready. gRPC's default is 32 KiB.
+  private static final int MOST_UNSENT_BYTES = 1024;
+
   private final Supplier<PublishedTopologies> topologies;
-  private final LongSupplier nanoTime;
-
-  private final AtomicLong changes = new AtomicLong();
-  private final AtomicBoolean isUrgent = new AtomicBoolean();
-  // While the thread is busy, any number of changes queues only one task.
-  private final AtomicBoolean isWoken = new AtomicBoolean();
-  private final AtomicReference<@Nullable Heartbeat> heartbeatDue = new AtomicReference<>();
-
-  // Only the thread uses these. The order of arrival is also the order in memory, which is faster.
-  private final Set<Subscriber> subscribers = new LinkedHashSet<>();
-  // New subscribers, and subscribers that read again. They do not wait for a round.
-  private Set<Subscriber> waitingToCatchUp = new LinkedHashSet<>();
-  private boolean isCatchingUp;
-  private PartCache parts = new PartCache(PublishedTopologies.NONE);
-  private boolean isInRound;
-  private long changesSent;
-  private long restsUntil;
-  private @Nullable Future<?> timer;
-
-  /** A heartbeat that waits for a round. Its message is made when it is sent. */
-  private record Heartbeat(Supplier<TopologyHeartbeat> message, long latestNanos) {}
+  private final Runnable awaitNetwork;
+  private final Set<Subscriber> subscribers = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean isChangeQueued = new AtomicBoolean();
+  private final ExecutorService thread =
+      new ThreadPoolExecutor(
+          1,
+          1,
+          0,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
+          Thread.ofPlatform().name("topology-sender").daemon().factory(),
+          new ThreadPoolExecutor.DiscardPolicy()); // changes still arrive after close()
+  private int queuedMessages;
 
   /**
    * @param topologies the newest states, which another thread changes
+   * @param awaitNetwork waits until the network threads have caught up
    */
-  TopologySender(
-      ScheduledExecutorService thread,
-      Supplier<PublishedTopologies> topologies,
-      LongSupplier nanoTime) {
-    this.thread = thread;
+  TopologySender(Supplier<PublishedTopologies> topologies, Runnable awaitNetwork) {
     this.topologies = topologies;
-    this.nanoTime = nanoTime;
-    restsUntil = nanoTime.getAsLong();
+    this.awaitNetwork = awaitNetwork;
   }
 
   /**
@@ -99,248 +72,93 @@ final class TopologySender {
    */
   void add(
       ServerCallStreamObserver<WatchTopologyResponse> call,
-      Optional<DataFrameWriter> frames,
-      TopologySubscriber feed,
-      Supplier<TopologyHeartbeat> heartbeat,
+      TopologySubscriber position,
+      TopologyHeartbeat heartbeat,
       Runnable onLeaving) {
-    Subscriber subscriber = new Subscriber(call, frames, feed, onLeaving);
-    thread.execute(() -> {
-      subscribers.add(subscriber);
-      subscriber.unsentHeartbeat = heartbeat;
-      waitingToCatchUp.add(subscriber);
-      catchUp();
-    });
+    Subscriber subscriber = new Subscriber(call, position, onLeaving);
+    call.setOnReadyThreshold(MOST_UNSENT_BYTES);
+    call.setOnReadyHandler(subscriber::enqueue);
+    call.setOnCancelHandler(subscriber::leave);
+    subscribers.add(subscriber);
+    subscriber.beat(heartbeat);
   }
 
-  /** Notes that a topology has changed. Any thread may call this, and none waits. */
-  void changed(boolean urgent) {
-    changes.incrementAndGet();
-    if (urgent) {
-      isUrgent.set(true);
-    }
-    wake();
+  /** Notes that a topology has changed. */
+  void changed() {
+    executeOnce(isChangeQueued, () -> subscribers.forEach(Subscriber::enqueue));
   }
 
-  /** Adds a heartbeat to a round soon. Any thread may call this, and none waits. */
-  void beat(Supplier<TopologyHeartbeat> message) {
-    heartbeatDue.compareAndSet(
-        null, new Heartbeat(message, nanoTime.getAsLong() + HEARTBEAT_REST_NANOS));
-    wake();
+  /** Sends each subscriber all changes, and then this heartbeat. */
+  void beat(TopologyHeartbeat heartbeat) {
+    subscribers.forEach(subscriber -> subscriber.beat(heartbeat));
   }
 
-  private void wake() {
-    if (isWoken.compareAndSet(false, true)) {
+  /** Disconnects the subscribers that want this cluster. */
+  void disconnect(ClusterId cluster, RuntimeException why) {
+    List<Subscriber> present = List.copyOf(subscribers);
+    thread.execute(() ->
+        present.stream()
+            .filter(subscriber -> subscriber.position.wants(cluster))
+            .forEach(subscriber -> subscriber.disconnect(why)));
+  }
+
+  @Override
+  public void close() {
+    thread.shutdownNow();
+  }
+
+  /** Queues a task, unless it is in the queue already. */
+  private void executeOnce(AtomicBoolean isQueued, Runnable task) {
+    if (isQueued.compareAndSet(false, true)) {
       thread.execute(() -> {
-        isWoken.set(false); // cleared first, so that any later change queues another task
-        plan();
+        isQueued.set(false); // cleared first, so that any later change queues the task again
+        task.run();
       });
     }
   }
 
-  /** Disconnects the subscribers that want this cluster. Any thread may call this. */
-  void disconnect(ClusterId cluster, RuntimeException why) {
-    thread.execute(() -> {
-      for (Subscriber subscriber : List.copyOf(subscribers)) {
-        if (subscriber.feed.wants(cluster)) {
-          subscriber.disconnect(why);
-        }
-      }
-    });
-  }
-
-  /** Begins a round if one is due, or sets the timer for the end of the rest. */
-  private void plan() {
-    if (isInRound) {
-      return;
-    }
-    if (timer != null) {
-      timer.cancel(false);
-    }
-    boolean urgent = isUrgent.getAndSet(false);
-    boolean hasChanged = changesSent != changes.get();
-    long now = nanoTime.getAsLong();
-    Heartbeat heartbeat = heartbeatDue.get();
-    long rest = restsUntil - now;
-    if (heartbeat != null) {
-      rest = Math.min(rest, heartbeat.latestNanos() - now);
-    }
-    if (!hasChanged && heartbeat == null) {
-      return;
-    }
-    if (rest > 0 && !(urgent && hasChanged)) {
-      timer = thread.schedule(this::plan, rest, TimeUnit.NANOSECONDS);
-      return;
-    }
-    // A heartbeat that waits goes along, because a round of its own would cost as much again.
-    Optional<Supplier<TopologyHeartbeat>> message =
-        Optional.ofNullable(heartbeatDue.getAndSet(null)).map(Heartbeat::message);
-    changesSent = changes.get();
-    isInRound = true;
-    sendInBatches(List.copyOf(subscribers).iterator(), message, () -> endRound(now, hasChanged));
-  }
-
-  private void endRound(long begun, boolean withChanges) {
-    long now = nanoTime.getAsLong();
-    long rest = withChanges ? Math.min(REST_PER_WORK * (now - begun), LONGEST_REST_NANOS) : 0;
-    restsUntil = now + Math.max(rest, restsUntil - now);
-    isInRound = false;
-    plan();
-  }
-
-  /** Thousands of subscribers may connect or read again at once, so they need batches too. */
-  private void catchUp() {
-    if (isCatchingUp || waitingToCatchUp.isEmpty()) {
-      return;
-    }
-    isCatchingUp = true;
-    Iterator<Subscriber> waiting = waitingToCatchUp.iterator();
-    waitingToCatchUp = new LinkedHashSet<>();
-    sendInBatches(waiting, Optional.empty(), () -> afterSocketReads(this::endCatchingUp));
-  }
-
-  private void endCatchingUp() {
-    isCatchingUp = false;
-    catchUp();
-  }
-
-  private void sendInBatches(
-      Iterator<Subscriber> waiting,
-      Optional<Supplier<TopologyHeartbeat>> heartbeat,
-      Runnable atEnd) {
-    PublishedTopologies newest = topologies.get();
-    if (parts.published.version() != newest.version() || parts.isFull()) {
-      parts = new PartCache(newest);
-    }
-    long batchEnds = nanoTime.getAsLong() + BATCH_NANOS;
-    for (int i = 0; i < BATCH && waiting.hasNext(); i++) {
-      waiting.next().update(heartbeat);
-      if (nanoTime.getAsLong() - batchEnds > 0) {
-        break;
-      }
-    }
-    if (waiting.hasNext()) {
-      afterSocketReads(() -> sendInBatches(waiting, heartbeat, atEnd));
-    } else {
-      atEnd.run();
+  private void countMessage() {
+    if (++queuedMessages == MOST_QUEUED_MESSAGES) {
+      queuedMessages = 0;
+      awaitNetwork.run();
     }
   }
 
-  /** Netty reads its sockets before a scheduled task, but not before an executed one. */
-  private void afterSocketReads(Runnable task) {
-    var _ = thread.schedule(task, 0, TimeUnit.NANOSECONDS);
-  }
-
-  /** The encoded parts of one version. Subscribers at the same position share them. */
-  private static final class PartCache {
-    private final PublishedTopologies published;
-    private final Map<TopologySubscriber, EncodedPart> ofEqual = new HashMap<>();
-    // Comparing two states is slow, but most subscribers also share the same object.
-    private final IdentityHashMap<TopologySubscriber, EncodedPart> ofSame = new IdentityHashMap<>();
-
-    PartCache(PublishedTopologies published) {
-      this.published = published;
-    }
-
-    boolean isFull() {
-      return ofSame.size() > MOST_CACHED_PARTS;
-    }
-
-    EncodedPart next(TopologySubscriber feed) {
-      EncodedPart part = ofSame.get(feed);
-      if (part == null) {
-        part = ofEqual.computeIfAbsent(feed, _ -> new EncodedPart(feed.next(published)));
-        ofSame.put(feed, part);
-      }
-      return part;
-    }
-  }
-
-  /** The messages of one part of an update. */
-  private static final class EncodedPart {
-    private final UpdatePart content;
-    private final SubscriberStream.Messages topologies;
-    private @Nullable Supplier<TopologyHeartbeat> lastHeartbeat;
-    private SubscriberStream.Messages withLastHeartbeat;
-
-    EncodedPart(UpdatePart content) {
-      this.content = content;
-      List<WatchTopologyResponse> messages = new ArrayList<>();
-      for (ClusterTopology topology : content.topologies()) {
-        messages.add(
-            encoded(
-                WatchTopologyResponse.TOPOLOGY_FIELD_NUMBER,
-                TopologyMapper.of(topology).toByteString()));
-      }
-      topologies = new SubscriberStream.Messages(messages);
-      withLastHeartbeat = topologies;
-    }
-
-    SubscriberStream.Messages followedBy(Supplier<TopologyHeartbeat> heartbeat) {
-      if (!heartbeat.equals(lastHeartbeat)) {
-        withLastHeartbeat =
-            topologies.followedBy(
-                encoded(
-                    WatchTopologyResponse.HEARTBEAT_FIELD_NUMBER, heartbeat.get().toByteString()));
-        lastHeartbeat = heartbeat;
-      }
-      return withLastHeartbeat;
-    }
-  }
-
-  /** Returns a message with one field, which need not be encoded again for each subscriber. */
-  private static WatchTopologyResponse encoded(int field, ByteString value) {
-    return WatchTopologyResponse.newBuilder()
-        .setUnknownFields(
-            UnknownFieldSet.newBuilder()
-                .addField(
-                    field, UnknownFieldSet.Field.newBuilder().addLengthDelimited(value).build())
-                .build())
-        .build();
-  }
-
-  /** One subscriber's stream. */
+  /** One subscriber's call. Only the sender's thread writes to it. */
   private final class Subscriber {
-    private final SubscriberStream stream;
+    private final ServerCallStreamObserver<WatchTopologyResponse> call;
     private final Runnable onLeaving;
-    private final AtomicBoolean resumeDue = new AtomicBoolean();
-    private TopologySubscriber feed;
-    private @Nullable Supplier<TopologyHeartbeat> unsentHeartbeat;
-    private boolean hasLeft;
-    private boolean wasSkipped;
+    private final AtomicBoolean isQueued = new AtomicBoolean();
+    private final AtomicReference<@Nullable TopologyHeartbeat> unsentHeartbeat =
+        new AtomicReference<>();
+    private TopologySubscriber position;
+    private long sentRevision;
 
     Subscriber(
         ServerCallStreamObserver<WatchTopologyResponse> call,
-        Optional<DataFrameWriter> frames,
-        TopologySubscriber feed,
+        TopologySubscriber position,
         Runnable onLeaving) {
-      this.stream = new SubscriberStream(call, frames);
-      this.feed = feed;
+      this.call = call;
+      this.position = position;
       this.onLeaving = onLeaving;
-      call.setOnCancelHandler(() -> thread.execute(this::leave));
-      call.setOnReadyHandler(() -> {
-        if (resumeDue.compareAndSet(false, true)) {
-          thread.execute(this::resume);
-        }
-      });
     }
 
-    /**
-     * Sends what is due, as long as the subscriber reads. When it reads again, it gets the rest.
-     */
-    private void update(Optional<Supplier<TopologyHeartbeat>> heartbeat) {
-      if (heartbeat.isPresent()) {
-        unsentHeartbeat = heartbeat.get();
-      }
+    void beat(TopologyHeartbeat heartbeat) {
+      unsentHeartbeat.set(heartbeat);
+      enqueue();
+    }
+
+    void enqueue() {
+      executeOnce(isQueued, this::sendIfReady);
+    }
+
+    private void sendIfReady() {
       try {
-        while (!hasLeft && (unsentHeartbeat != null || !feed.isUpToDate(parts.published))) {
-          wasSkipped = !stream.isReady();
-          if (wasSkipped) {
-            return;
-          }
-          send(parts.next(feed));
+        if (call.isReady()) {
+          sendNextPart();
         }
       } catch (RuntimeException | OutOfMemoryError e) {
-        // The others must still get theirs. The JVM does not exit if only Netty's memory is full.
+        // The JVM does not exit if only Netty's memory is full.
         LOG.error(
             "a subscriber could not be sent the topology, and is disconnected so that it asks"
                 + " another manager; no data is lost; if this repeats, restart this manager",
@@ -352,33 +170,44 @@ final class TopologySender {
       }
     }
 
-    /** A heartbeat tells the subscriber that it is up to date, so it waits until that is true. */
-    private void send(EncodedPart part) {
-      if (unsentHeartbeat != null && part.content.after().isUpToDate(parts.published)) {
-        stream.send(part.followedBy(unsentHeartbeat));
-        unsentHeartbeat = null;
-      } else {
-        stream.send(part.topologies);
+    private void sendNextPart() {
+      // A heartbeat says that all earlier changes were sent. So it is read first, and sent last.
+      TopologyHeartbeat heartbeat = unsentHeartbeat.get();
+      PublishedTopologies newest = topologies.get();
+      UpdatePart part = position.next(newest);
+      position = part.after();
+      for (ClusterTopology topology : part.topologies()) {
+        sentRevision = Math.max(sentRevision, topology.revision());
+        send(WatchTopologyResponse.newBuilder().setTopology(TopologyMapper.of(topology)));
       }
-      feed = part.content.after();
+      if (!position.isUpToDate(newest)) {
+        enqueue();
+      } else if (heartbeat != null) {
+        unsentHeartbeat.compareAndSet(heartbeat, null);
+        // With a lower revision than it has just got, a client would think this manager is behind.
+        long revision = Math.max(heartbeat.getRevision(), sentRevision);
+        send(
+            WatchTopologyResponse.newBuilder()
+                .setHeartbeat(heartbeat.toBuilder().setRevision(revision)));
+      }
     }
 
-    private void resume() {
-      resumeDue.set(false);
-      if (wasSkipped) {
-        waitingToCatchUp.add(this);
-        catchUp();
-      }
+    private void send(WatchTopologyResponse.Builder message) {
+      call.onNext(message.build());
+      countMessage();
     }
 
-    private void disconnect(RuntimeException why) {
+    void disconnect(RuntimeException why) {
       leave();
-      stream.fail(why);
+      try {
+        call.onError(why);
+      } catch (IllegalStateException _) {
+        // The call has ended already. gRPC ends it by itself if a message finds no memory.
+      }
+      countMessage();
     }
 
-    private void leave() {
-      hasLeft = true;
-      waitingToCatchUp.remove(this);
+    void leave() {
       if (subscribers.remove(this)) {
         onLeaving.run();
       }

@@ -7,7 +7,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Counts the messages that a server gives to gRPC. It does not see frames that bypass gRPC. */
+/** Counts the messages that a server gives to gRPC. */
 final class GrpcMessageCounter implements ServerInterceptor {
   private final AtomicInteger sent = new AtomicInteger();
 

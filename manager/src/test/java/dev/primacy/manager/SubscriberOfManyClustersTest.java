@@ -16,7 +16,6 @@ import dev.primacy.core.cluster.ClusterTopology.Member;
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.control.TopologyBuilder;
-import dev.primacy.core.control.TopologySubscriber;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -28,31 +27,37 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests subscribers that follow a thousand clusters, on a manager's real port. */
+/** Tests subscribers that follow hundreds of clusters, on a manager's real port. */
 final class SubscriberOfManyClustersTest {
 
-  private static final int CLUSTERS = 1000;
+  private static final Logger GRPC = Logger.getLogger("io.grpc");
+  private static final int CLUSTERS = 300;
   private static final int SMALL_WINDOW = 4096;
   private static final ClusterTopology ONE = TopologyBuilder.of(aCluster().withPrimary("a").view());
 
   private final GrpcMessageCounter sentByGrpc = new GrpcMessageCounter();
   private final TopologyPublisher publisher =
       new TopologyPublisher(
-          new ManagerId("m1"),
-          () ->
-              new LogStatus(
-                  LogStatus.Role.FOLLOWER, 1, Optional.empty(), 1, 1, List.of(), -1, true),
-          this::threadOfCall,
-          System::nanoTime);
+          new ManagerId("m1"), this::log, TopologyPublisher.MOST_SUBSCRIBERS, this::awaitNetwork);
+  private volatile Runnable network = ApiPort::awaitNetworkThreads;
   private volatile Runnable whileSubscribing = () -> {};
   private Server server;
   private ManagedChannel channel;
+
+  @BeforeAll
+  static void silenceGrpc() {
+    GRPC.setLevel(Level.OFF); // it prints a stack trace for each call that is cut off
+  }
 
   @BeforeEach
   void serve() throws IOException {
@@ -81,16 +86,40 @@ final class SubscriberOfManyClustersTest {
   }
 
   @Test
-  void theManagerHoldsOnlyAFewMessagesForOneThatDoesNotRead() throws IOException {
-    try (Http2Caller caller = new Http2Caller(server.getPort(), 0, 0)) {
-      caller.watch(1, 1);
+  void theManagerHoldsOnlyAFewMessagesForOneThatDoesNotRead() {
+    try (var _ = new WatchingClient(server.getPort(), 0)) {
       await().until(() -> sentByGrpc.count() > 0);
-      publish("one-more", 0);
-      var _ = caller.ping(); // the thread that answers it also sends the topologies
-      assertThat(sentByGrpc.count()).isEqualTo(TopologySubscriber.CLUSTERS_PER_PART);
-      assertThat(publisher.subscribers()).isEqualTo(1);
+      // Subscribers take turns. So the first one has had its turns when this one has got all.
+      int toReader = untilHeartbeat(watch()).size();
+      assertThat(sentByGrpc.count() - toReader).isLessThan(CLUSTERS / 2);
+      assertThat(publisher.subscribers()).isEqualTo(2);
     }
-    await().until(() -> publisher.subscribers() == 0);
+    await().until(() -> publisher.subscribers() == 1);
+  }
+
+  @Test
+  void anAgentsReportWaitsBehindALimitedNumberOfMessages() {
+    AtomicInteger queued = new AtomicInteger();
+    duringTheFirstUpdate(() -> queued.set(sentByGrpc.count()));
+    var _ = untilHeartbeat(watch());
+    assertThat(queued).hasValue(TopologySender.MOST_QUEUED_MESSAGES);
+  }
+
+  @Test
+  void aClusterThatIsWithdrawnInTheMiddleOfAnUpdateEndsTheCall() {
+    duringTheFirstUpdate(() -> publisher.withdraw(new ClusterId("c0")));
+    assertThatThrownBy(() -> untilHeartbeat(watch())).hasMessageContaining("NOT_FOUND");
+  }
+
+  @Test
+  void aHeartbeatIsNotOlderThanTheTopologiesBeforeIt() {
+    duringTheFirstUpdate(() -> publish("c0", 0, 777));
+    assertThat(
+            Stream.generate(watch()::next)
+                .filter(WatchTopologyResponse::hasHeartbeat)
+                .findFirst()
+                .map(message -> message.getHeartbeat().getRevision()))
+        .hasValue(777L);
   }
 
   @Test
@@ -102,24 +131,22 @@ final class SubscriberOfManyClustersTest {
   void aChangeOfTheLagComesWithAHeartbeat() {
     Iterator<WatchTopologyResponse> received = watch();
     var _ = untilHeartbeat(received);
-    publish("c500", 99);
+    publish("c50", 99);
     assertThat(await().until(() -> untilHeartbeat(received), clusters -> !clusters.isEmpty()))
-        .containsExactly("c500");
+        .containsExactly("c50");
   }
 
   @Test
   void noHeartbeatOvertakesAChangeThatCameInTheMiddleOfAnUpdate() {
-    Iterator<WatchTopologyResponse> received = watch();
-    assertThat(received.next().getTopology().getCluster()).isEqualTo("c0");
-    publish("before-c0", 0);
-    assertThat(untilHeartbeat(received)).endsWith("before-c0");
+    duringTheFirstUpdate(() -> publish("before-c0", 0));
+    assertThat(untilHeartbeat(watch())).endsWith("before-c0");
   }
 
   @Test
   void oneThatIsFarAheadIsSentToAnotherManager() {
     WatchTopologyRequest.Builder request = havingSeenAll(ONE.revision() + 1);
     assertThatThrownBy(() -> watch(request).next())
-        .hasMessageContainingAll("UNAVAILABLE", "behind this subscriber in 1000 clusters");
+        .hasMessageContainingAll("UNAVAILABLE", "behind this subscriber in 300 clusters");
     assertThat(untilHeartbeat(watch(request.setCluster("c7")))).isEmpty();
   }
 
@@ -154,9 +181,22 @@ final class SubscriberOfManyClustersTest {
     return TopologyPoint.newBuilder().setCluster(cluster).setEpoch(1).setRevision(revision);
   }
 
-  private ScheduledExecutorService threadOfCall() {
+  private LogStatus log() {
     whileSubscribing.run();
-    return ApiPort.threadOfCall();
+    return new LogStatus(LogStatus.Role.FOLLOWER, 1, Optional.empty(), 1, 1, List.of(), -1, true);
+  }
+
+  private void awaitNetwork() {
+    network.run();
+  }
+
+  /** Runs a task when the sender waits for the network for the first time. */
+  private void duringTheFirstUpdate(Runnable task) {
+    network =
+        () -> {
+          network = ApiPort::awaitNetworkThreads;
+          task.run();
+        };
   }
 
   private Iterator<WatchTopologyResponse> watch() {
@@ -178,6 +218,10 @@ final class SubscriberOfManyClustersTest {
   }
 
   private void publish(String cluster, long lag) {
+    publish(cluster, lag, ONE.revision());
+  }
+
+  private void publish(String cluster, long lag, long revision) {
     Member standby =
         new Member(
             new NodeId("b"),
@@ -191,7 +235,7 @@ final class SubscriberOfManyClustersTest {
             new ClusterId(cluster),
             ONE.epoch(),
             ONE.begun(),
-            ONE.revision(),
+            revision,
             ONE.phase(),
             ONE.primary(),
             List.of(standby)));

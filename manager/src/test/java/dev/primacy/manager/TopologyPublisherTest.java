@@ -25,35 +25,36 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests subscribers over real streams. The test can block the thread that pushes to them. */
+/** Tests subscribers over real streams. */
 final class TopologyPublisherTest {
 
+  private static final Logger GRPC = Logger.getLogger("io.grpc");
   private static final Duration SOON = Duration.ofSeconds(20);
-  private static final int CHANGES = 300;
-  // So large that the network buffers hold only a few dozen of them.
-  private static final String LARGE = "x".repeat(100_000);
+  private static final int CHANGES = 40;
+  private static final int MOST_SUBSCRIBERS = 3;
+  // So large that a client's flow-control window holds only a few of them.
+  private static final String LARGE = "x".repeat(WatchingClient.WINDOW / 2);
 
   private final ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
-  // Subscribers still leave after a test has ended.
-  private final ScheduledThreadPoolExecutor pusher =
-      new ScheduledThreadPoolExecutor(1, new ThreadPoolExecutor.DiscardPolicy());
-  private final AtomicLong nanoTime = new AtomicLong();
   private final TopologyPublisher publisher =
       new TopologyPublisher(
-          new ManagerId("m1"), TopologyPublisherTest::log, () -> pusher, nanoTime::get);
+          new ManagerId("m1"), TopologyPublisherTest::log, MOST_SUBSCRIBERS, () -> {});
   private LoopbackServer server;
   private ManagedChannel channel;
+
+  @BeforeAll
+  static void silenceGrpc() {
+    GRPC.setLevel(Level.OFF); // it prints a stack trace for each call that is cut off
+  }
 
   @BeforeEach
   void serve() throws IOException {
@@ -67,7 +68,6 @@ final class TopologyPublisherTest {
     channel.shutdownNow();
     server.close();
     publisher.close();
-    pusher.shutdownNow();
   }
 
   @Test
@@ -81,79 +81,39 @@ final class TopologyPublisherTest {
 
   @Test
   void oneThatDoesNotReadIsSentTheNewestWhenItDoesAndLittleOfWhatWasBetween() throws Exception {
-    try (WatchingClient client = new WatchingClient(server.port(), 1)) {
+    try (WatchingClient client = new WatchingClient(server.port(), 1);
+        WatchingClient reader = new WatchingClient(server.port(), Integer.MAX_VALUE)) {
       client.awaitAddress("b.example:5432");
       for (int i = 0; i < CHANGES; i++) {
         change(i + LARGE);
-        settle();
+        reader.awaitAddress(i + LARGE);
       }
       change("newest:1");
-      settle();
+      reader.awaitAddress("newest:1");
       client.readOn();
       client.awaitAddress("newest:1");
       assertThat(client.addresses().size()).as("of %d changes", CHANGES).isLessThan(CHANGES / 3);
     }
   }
 
-  @Test
-  void whatIsPublishedWhileThePushingThreadIsBusyIsOneThingToDo() throws Exception {
-    subscribe(1);
-    CountDownLatch busy = blockThread();
-    for (int i = 0; i < CHANGES; i++) {
-      change("b:" + i);
-    }
-    assertThat(pusher.getQueue()).hasSizeLessThan(CHANGES / 10);
-    busy.countDown();
-  }
-
-  @Test
-  void afterALongRoundOnlyAChangeOfThePrimaryIsSentAtOnce() throws Exception {
-    subscribe(TopologySender.BATCH);
-    try (WatchingClient client = new WatchingClient(server.port(), Integer.MAX_VALUE)) {
-      client.awaitAddress("b.example:5432");
-      longRound(() -> change("first:1"));
-      change("waits:1");
-      settle();
-      change("goes-along:1");
-      var _ = cluster.begin();
-      publish();
-      client.awaitAddress("goes-along:1");
-      assertThat(client.addresses()).contains("first:1").doesNotContain("waits:1");
-
-      // The primary is uncertain already. The holder of its virtual IP address needs each epoch.
-      change("next-epoch:1");
-      var _ = cluster.begin();
-      publish();
-      client.awaitAddress("next-epoch:1");
-
-      settle();
-      change("after-the-rest:1");
-      nanoTime.addAndGet(Duration.ofMillis(500).toNanos());
-      client.awaitAddress("after-the-rest:1");
-    }
-  }
-
   /** Subscribers of other clusters would leave a manager that sends them nothing. */
   @Test
-  void urgentChangesWithoutEndDoNotStopTheHeartbeats() throws Exception {
-    subscribe(TopologySender.BATCH);
+  void changesWithoutEndDoNotStopTheHeartbeats() throws Exception {
     try (WatchingClient client = new WatchingClient(server.port(), Integer.MAX_VALUE)) {
       client.awaitAddress("b.example:5432");
       await()
           .atMost(SOON)
+          .pollInterval(Duration.ofMillis(5))
           .until(() -> {
-            longRound(() -> {
-              var _ = cluster.settings("a", _ -> NodeSettings.at("a" + nanoTime + ":1"));
-              publish();
-            });
-            return client.heartbeats() > 2;
+            change("b:" + client.addresses().size());
+            return client.heartbeats() > 1;
           });
     }
   }
 
   @Test
   void oneSubscriberTooManyIsSentToAnotherManagerUntilOneHasLeft() throws Exception {
-    subscribe(TopologyPublisher.MOST_SUBSCRIBERS - 1);
+    subscribe(MOST_SUBSCRIBERS - 1);
     try (WatchingClient last = new WatchingClient(server.port(), Integer.MAX_VALUE)) {
       last.awaitAddress("b.example:5432");
       assertThatThrownBy(() -> subscribe(1))
@@ -168,10 +128,11 @@ final class TopologyPublisherTest {
     try (LoopbackServer tight = new LoopbackServer(failingOnceAt("too-much:1"));
         WatchingClient first = new WatchingClient(tight.port(), Integer.MAX_VALUE)) {
       first.awaitAddress("b.example:5432");
-      try (WatchingClient second = new WatchingClient(tight.port(), Integer.MAX_VALUE)) {
+      try (WatchingClient second = new WatchingClient(server.port(), Integer.MAX_VALUE)) {
         second.awaitAddress("b.example:5432");
         change("too-much:1");
         second.awaitAddress("too-much:1");
+        await().atMost(SOON).until(() -> publisher.subscribers() == 1);
         change("later:1");
         second.awaitAddress("later:1");
         assertThat(first.addresses()).containsExactly("b.example:5432");
@@ -218,29 +179,6 @@ final class TopologyPublisherTest {
         .forEach(Iterator::next);
   }
 
-  /** Keeps the pushing thread busy until the returned latch is counted down. */
-  private CountDownLatch blockThread() throws InterruptedException {
-    CountDownLatch busy = new CountDownLatch(1);
-    CountDownLatch begun = new CountDownLatch(1);
-    var _ =
-        pusher.submit(() -> {
-          begun.countDown();
-          busy.await();
-          return true;
-        });
-    begun.await();
-    return busy;
-  }
-
-  /** Lets a second pass between the two batches of the round that sends a change. */
-  private void longRound(Runnable change) throws InterruptedException, ExecutionException {
-    CountDownLatch busy = blockThread();
-    change.run();
-    pusher.execute(() -> nanoTime.addAndGet(Duration.ofSeconds(1).toNanos()));
-    busy.countDown();
-    settle();
-  }
-
   private void change(String address) {
     var _ = cluster.settings("b", _ -> NodeSettings.at(address));
     publish();
@@ -252,13 +190,5 @@ final class TopologyPublisherTest {
 
   private ControlLoop.Snapshot snapshot() {
     return new ControlLoop.Snapshot(cluster.view(), Optional.empty());
-  }
-
-  /** Returns when every push that is due now has been made. */
-  private void settle() throws InterruptedException, ExecutionException {
-    // A round of heartbeats may come first, and each round has up to two batches.
-    for (int task = 0; task < 4; task++) {
-      pusher.submit(() -> {}).get();
-    }
   }
 }

@@ -14,6 +14,8 @@ import java.util.concurrent.CompletableFuture;
 /** A subscriber that reads only as many messages as the test allows. */
 final class WatchingClient implements AutoCloseable {
 
+  static final int WINDOW = 4096;
+
   private static final long SOON_NANOS = 20_000_000_000L;
 
   private final ManagedChannel channel;
@@ -31,7 +33,7 @@ final class WatchingClient implements AutoCloseable {
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", port)
             .usePlaintext()
-            .maxInboundMessageSize(1 << 20)
+            .flowControlWindow(WINDOW)
             .build();
     TopologyServiceGrpc.newStub(channel)
         .watch(WatchTopologyRequest.getDefaultInstance(), new Reader(atFirst));

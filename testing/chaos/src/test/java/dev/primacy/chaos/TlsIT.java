@@ -175,13 +175,10 @@ class TlsIT {
     assertThat(logged(cluster) - logged).isLessThan(MUCH_LOG);
   }
 
-  /** Returns the length of what the managers would also log in production. */
   private static long logged(LocalCluster cluster) throws IOException {
     long length = 0;
     for (var manager : cluster.plan().managers()) {
-      for (String line : Files.readAllLines(manager.log())) {
-        length += line.contains(" DEBUG ") ? 0 : line.length();
-      }
+      length += Files.size(manager.log());
     }
     return length;
   }
