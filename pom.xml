@@ -45,6 +45,7 @@
     <grpc.version>1.83.1</grpc.version>
     <protobuf.version>4.36.2</protobuf.version>
     <common-protos.version>2.80.0</common-protos.version>
+    <gson.version>2.14.0</gson.version>
     <guava.version>33.6.0-jre</guava.version>
     <micrometer.version>1.17.2</micrometer.version>
     <prometheus.version>1.7.0</prometheus.version>
@@ -116,6 +117,12 @@
         <groupId>com.google.api.grpc</groupId>
         <artifactId>proto-google-common-protos</artifactId>
         <version>${common-protos.version}</version>
+      </dependency>
+      <dependency>
+        <!-- JSON that is no protobuf message. gRPC and protobuf need it too. -->
+        <groupId>com.google.code.gson</groupId>
+        <artifactId>gson</artifactId>
+        <version>${gson.version}</version>
       </dependency>
       <dependency>
         <!-- gRPC's modules need different variants (jre, android). Primacy's code does not use Guava. -->

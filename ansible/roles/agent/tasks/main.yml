@@ -9,7 +9,7 @@
   delay: 2
   changed_when: false
   # Without a leader, a manager may answer with an old state.
-  failed_when: not ansible_check_mode and (primacy_status.rc != 0 or '"leader"' not in primacy_status.stdout)
+  failed_when: not ansible_check_mode and (primacy_status.rc != 0 or 'MANAGER_ROLE_LEADER' not in primacy_status.stdout)
   check_mode: false
   delegate_to: localhost
   become: false

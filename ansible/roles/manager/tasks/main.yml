@@ -15,7 +15,7 @@
   retries: "{{ (primacy_patience / 2) | int }}"
   delay: 2
   changed_when: false
-  failed_when: not ansible_check_mode and (primacy_group.rc != 0 or '"leader"' not in primacy_group.stdout)
+  failed_when: not ansible_check_mode and (primacy_group.rc != 0 or 'MANAGER_ROLE_LEADER' not in primacy_group.stdout)
   check_mode: false
   delegate_to: localhost
   become: false

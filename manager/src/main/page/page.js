@@ -13,7 +13,9 @@ function element(tag, className, ...children) {
 
 const line = (...children) => element('p', '', ...children);
 const card = (tone, title, ...rest) => element('div', `card ${tone}`, element('b', '', title), ...rest);
-const words = name => name.replaceAll('_', ' ');
+// In protobuf's JSON, an enum value begins with its type, and a 64-bit number is a string.
+// An enum value that this manager does not know is a number.
+const words = (value, type) => String(value).replace(`${type}_`, '').replaceAll('_', ' ').toLowerCase();
 
 function bytes(count) {
   const power = Math.min(4, Math.floor(Math.log2(count || 1) / 10));
@@ -28,7 +30,8 @@ function show(id, children) {
 }
 
 function lagChart(node) {
-  const samples = [...lags.get(node.name) ?? [], node.lag_bytes].slice(-SAMPLES);
+  const newest = node.lag_bytes === undefined ? undefined : Number(node.lag_bytes);
+  const samples = [...lags.get(node.name) ?? [], newest].slice(-SAMPLES);
   lags.set(node.name, samples);
   const most = Math.max(0, ...samples.filter(Number.isFinite));
   const [chart, curve] = ['svg', 'polyline'].map(tag => document.createElementNS('http://www.w3.org/2000/svg', tag));
@@ -36,28 +39,31 @@ function lagChart(node) {
   chart.setAttribute('preserveAspectRatio', 'none');
   curve.setAttribute('points', samples.flatMap((lag, x) => lag === undefined ? [] : `${x},${1 - lag / (most || 1)}`).join(' '));
   chart.append(curve);
-  const now = node.lag_bytes === undefined ? 'unknown' : bytes(node.lag_bytes);
+  const now = newest === undefined ? 'unknown' : bytes(newest);
   return element('div', '', chart, element('small', '', `lag ${now}, recently up to ${bytes(most)}`));
 }
 
 function nodeCard(node) {
   const works = ['running', 'streaming'].includes(node.state) && !node.trouble;
-  return card(works ? 'good' : 'bad', `${node.name}: ${node.sync_standby && node.role === 'standby' ? 'synchronous ' : ''}${node.role}`,
-    line(`${words(node.state)}, ${node.address}`), node.role !== 'primary' && lagChart(node));
+  const role = words(node.role, 'ROLE');
+  return card(works ? 'good' : 'bad', `${node.name}: ${node.sync_standby && role === 'standby' ? 'synchronous ' : ''}${role}`,
+    line(`${node.state.replaceAll('_', ' ')}, ${node.address}`), role !== 'primary' && lagChart(node));
 }
 
 function managerCard(manager) {
-  const works = ['leader', 'follower'].includes(manager.role);
-  return card(works ? 'good' : 'bad', `${manager.id}: ${manager.role}`, line(manager.address));
+  const role = words(manager.role, 'MANAGER_ROLE');
+  const works = ['leader', 'follower'].includes(role);
+  return card(works ? 'good' : 'bad', `${manager.id}: ${role}`, line(manager.address));
 }
 
-function timeLine(times) {
+function timeLine(phases) {
+  const times = phases.map(({phase, millis}) => ({phase, millis: Number(millis)}));
   const total = times.at(-1)?.millis || 1;
   return times.slice(1).map((time, before) => {
     const bar = element('div', 'bar');
     bar.style.marginLeft = `${100 * times[before].millis / total}%`;
     bar.style.width = `${100 * (time.millis - times[before].millis) / total}%`;
-    return element('div', 'phase', element('span', '', words(time.phase)), element('div', '', bar), element('span', '', `${time.millis} ms`));
+    return element('div', 'phase', element('span', '', words(time.phase, 'OPERATION_PHASE')), element('div', '', bar), element('span', '', `${time.millis} ms`));
   });
 }
 
@@ -65,22 +71,22 @@ function operationCard(operation) {
   const {planned, forced, cause, choice, problem, outcome} = operation;
   const order = planned ?? forced;
   const kind = planned ? 'switchover' : forced ? 'forced failover' : 'failover';
-  return card({confirmed: 'good', under_way: 'busy'}[outcome] ?? 'bad', `Epoch ${operation.epoch}: ${kind}, ${words(outcome)}`,
-    line(element('small', '', new Date(operation.begun_at_millis).toLocaleString())),
-    line(order ? `Ordered by ${order.requested_by}: from ${order.from} to ${order.to}.` : `Verdict on ${cause.node}: ${words(cause.verdict)}.`),
-    problem && line(`Problem: ${words(problem.kind)}.`),
-    choice && line(`Fence: ${choice.fences.map(fence => `${fence.primary} (${words(fence.kind)})`).join(', ')}.`),
-    choice && line(`Candidates: ${choice.ranking.map(rank => `${rank.node} (${words(rank.standing)})`).join(', ')}.`),
-    ...operation.losses.map(loss => line(`Lost on ${loss.primary}: ${loss.bytes === undefined ? 'not yet known' : bytes(loss.bytes)}.`)),
+  return card({OUTCOME_CONFIRMED: 'good', OUTCOME_UNDER_WAY: 'busy'}[outcome] ?? 'bad', `Epoch ${operation.epoch}: ${kind}, ${words(outcome, 'OUTCOME')}`,
+    line(element('small', '', new Date(Number(operation.begun_at_millis)).toLocaleString())),
+    line(order ? `Ordered by ${order.requested_by}: from ${order.from} to ${order.to}.` : `Verdict on ${cause.node}: ${words(cause.verdict, 'VERDICT')}.`),
+    problem && line(`Problem: ${words(problem.kind, 'OPERATION_PROBLEM_KIND')}.`),
+    choice && line(`Fence: ${choice.fences.map(fence => `${fence.primary} (${words(fence.kind, 'FENCING_EVIDENCE_KIND')})`).join(', ')}.`),
+    choice && line(`Candidates: ${choice.ranking.map(rank => `${rank.node} (${words(rank.standing, 'STANDING')})`).join(', ')}.`),
+    ...operation.losses.map(loss => line(`Lost on ${loss.primary}: ${loss.bytes === undefined ? 'not yet known' : bytes(Number(loss.bytes))}.`)),
     ...timeLine(operation.phase_times));
 }
 
 function headline(cluster) {
   if (!cluster) return 'No cluster yet';
-  if (cluster.commit_wait) return `${cluster.name}: writes have been waiting for ${Math.round(cluster.commit_wait.millis / 1000)} s`;
-  if (cluster.phase === 'steady' && !cluster.failover_budget.primary_up) return `${cluster.name}: primary ${cluster.primary}, ${words(cluster.verdict)}`;
-  if (cluster.phase === 'steady') return `${cluster.name}: ${cluster.primary} is primary in epoch ${cluster.epoch}`;
-  return `${cluster.name}: ${words(cluster.phase)}`;
+  if (cluster.commit_wait) return `${cluster.name}: writes have been waiting for ${Math.round(Number(cluster.commit_wait.millis) / 1000)} s`;
+  if (cluster.phase === 'PHASE_STEADY' && !cluster.failover_budget.primary_up) return `${cluster.name}: primary ${cluster.primary}, ${words(cluster.verdict, 'VERDICT')}`;
+  if (cluster.phase === 'PHASE_STEADY') return `${cluster.name}: ${cluster.primary} is primary in epoch ${cluster.epoch}`;
+  return `${cluster.name}: ${words(cluster.phase, 'PHASE')}`;
 }
 
 function showState({names, status, problems, operations}) {

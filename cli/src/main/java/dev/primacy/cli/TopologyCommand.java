@@ -1,7 +1,6 @@
 package dev.primacy.cli;
 
 import dev.primacy.api.v1.GetTopologyResponse;
-import dev.primacy.cli.output.Format;
 import dev.primacy.cli.output.TopologyText;
 import dev.primacy.client.TopologyClient;
 import dev.primacy.client.TopologyMessageWriter;
@@ -62,9 +61,9 @@ final class TopologyCommand extends FormattedCommand {
   }
 
   private void print(dev.primacy.api.v1.Topology topology) {
-    String text = format.text(topology, () -> List.of(TopologyText.line(topology, remote.style())));
-    // One line for each change, so that a shell can read it.
-    shell.out().println(format == Format.JSON ? text.replaceAll("\n *", "") : text);
+    String text =
+        format.event(topology, () -> List.of(TopologyText.line(topology, remote.style())));
+    shell.out().println(text);
     shell.out().flush();
   }
 

@@ -94,19 +94,27 @@ final class CommandFactoryTest {
   }
 
   @Test
-  void jsonIsTheMessageOfTheApiWithTheWordsThatScriptsRelyOn() {
+  void jsonIsTheStandardMappingWithTheFieldNamesOfTheContract() {
     assertThat(run("status", "orders", "--output", "json")).isZero();
     assertThat(out())
-        .contains("\"name\": \"orders\"", "\"epoch\": 2", "\"role\": \"primary\"")
-        .contains("\"state\": \"running\"", "\"lag_bytes\": 2097152", "\"role\": \"unreachable\"");
+        .contains("\"name\": \"orders\"", "\"epoch\": \"2\"", "\"role\": \"ROLE_PRIMARY\"")
+        .contains("\"state\": \"running\"", "\"lag_bytes\": \"2097152\"", "\"required\": 1")
+        .contains("\"role\": \"MANAGER_ROLE_LEADER\"", "\"sync_standby\": false")
+        .doesNotContain("copied_bytes");
     assertThat(manager.lastRequest()).isEqualTo("cluster: \"orders\"");
+  }
+
+  @Test
+  void yamlKeepsSmallNumbersWhole() {
+    assertThat(run("status", "orders", "-o", "yaml")).isZero();
+    assertThat(out()).contains(" required: 1\n");
   }
 
   @Test
   void yamlIsTheSameTree() {
     assertThat(run("topology", "-o", "YAML")).isZero();
     assertThat(out())
-        .startsWith("---\nclusters:\n- cluster: orders\n  epoch: 2\n")
+        .startsWith("---\nclusters:\n- cluster: orders\n  epoch: '2'\n")
         .contains("  primary:\n    node: n2\n");
   }
 

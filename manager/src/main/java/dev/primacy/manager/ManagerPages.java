@@ -1,9 +1,14 @@
 package dev.primacy.manager;
 
+import com.google.gson.FormattingStyle;
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonObject;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.Address;
+import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.MetricsPage;
 import dev.primacy.tls.HttpPort;
@@ -24,6 +29,11 @@ final class ManagerPages {
 
   private static final int WELL = 200;
   private static final int UNWELL = 503;
+  private static final Gson GSON =
+      new GsonBuilder()
+          .serializeNulls()
+          .setFormattingStyle(FormattingStyle.COMPACT.withSpaceAfterSeparators(true))
+          .create();
 
   private ManagerPages() {}
 
@@ -44,11 +54,10 @@ final class ManagerPages {
 
   private static void answer(HttpExchange exchange, LogStatus log) throws IOException {
     boolean well = log.alive() && log.leader().isPresent();
-    String leader = log.leader().map(l -> '"' + l.name() + '"').orElse("null");
-    byte[] body =
-        "{\"role\": \"%s\", \"leader\": %s}\n"
-            .formatted(log.role().name().toLowerCase(Locale.ROOT), leader)
-            .getBytes(StandardCharsets.UTF_8);
+    JsonObject health = new JsonObject();
+    health.addProperty("role", log.role().name().toLowerCase(Locale.ROOT));
+    health.addProperty("leader", log.leader().map(ManagerId::name).orElse(null));
+    byte[] body = (GSON.toJson(health) + "\n").getBytes(StandardCharsets.UTF_8);
     exchange.getResponseHeaders().set("Content-Type", "application/json");
     exchange.sendResponseHeaders(well ? WELL : UNWELL, body.length);
     try (var out = exchange.getResponseBody()) {

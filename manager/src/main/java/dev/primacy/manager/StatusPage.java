@@ -1,16 +1,19 @@
 package dev.primacy.manager;
 
+import com.google.gson.Gson;
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.protobuf.util.JsonFormat;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
-import dev.primacy.api.JsonText;
-import dev.primacy.api.MessageTree;
+import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.core.cluster.ClusterId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +29,9 @@ record StatusPage(StatusQueries questions, Function<StatusResponse, List<String>
   private static final int OK = 200;
   private static final int NOT_FOUND = 404;
   private static final int NO_BODY = -1;
+  private static final Gson GSON = new Gson();
+  private static final JsonFormat.Printer PRINTER =
+      JsonFormat.printer().preservingProtoFieldNames().alwaysPrintFieldsWithNoPresence();
 
   @Override
   public void handle(HttpExchange exchange) throws IOException {
@@ -42,27 +48,24 @@ record StatusPage(StatusQueries questions, Function<StatusResponse, List<String>
   }
 
   /** Returns the names of all clusters, and the state of the wanted one or else of the first. */
-  private byte[] state(@Nullable String wanted) {
+  private byte[] state(@Nullable String wanted) throws IOException {
     List<String> names =
         questions.clusters().snapshots().keySet().stream().map(ClusterId::name).toList();
     String shown =
         wanted != null && names.contains(wanted) ? wanted : names.stream().findFirst().orElse("");
     StatusResponse status = questions.status(shown);
-    List<?> operations =
-        shown.isEmpty()
-            ? List.of()
-            : questions.history(shown).getOperationsList().stream().map(MessageTree::of).toList();
-    return JsonText.of(
-            Map.of(
-                "names",
-                names,
-                "status",
-                MessageTree.of(status),
-                "problems",
-                problems.apply(status),
-                "operations",
-                operations))
-        .getBytes(StandardCharsets.UTF_8);
+    JsonArray operations = new JsonArray();
+    if (!shown.isEmpty()) {
+      for (OperationRecord operation : questions.history(shown).getOperationsList()) {
+        operations.add(JsonParser.parseString(PRINTER.print(operation)));
+      }
+    }
+    JsonObject state = new JsonObject();
+    state.add("names", GSON.toJsonTree(names));
+    state.add("status", JsonParser.parseString(PRINTER.print(status)));
+    state.add("problems", GSON.toJsonTree(problems.apply(status)));
+    state.add("operations", operations);
+    return state.toString().getBytes(StandardCharsets.UTF_8);
   }
 
   private static byte[] file(String name) throws IOException {

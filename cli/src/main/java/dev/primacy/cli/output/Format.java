@@ -1,8 +1,10 @@
 package dev.primacy.cli.output;
 
+import com.google.gson.GsonBuilder;
+import com.google.gson.ToNumberPolicy;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import dev.primacy.api.JsonText;
-import dev.primacy.api.MessageTree;
+import com.google.protobuf.util.JsonFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Supplier;
@@ -16,16 +18,41 @@ public enum Format {
   JSON,
   YAML;
 
+  private static final JsonFormat.Printer PRINTER =
+      JsonFormat.printer().preservingProtoFieldNames().alwaysPrintFieldsWithNoPresence();
+
   /** Returns the text to print, without a final line break. */
   public String text(Message message, Supplier<List<String>> table) {
     return switch (this) {
       case TABLE -> String.join("\n", table.get()).stripTrailing();
-      case JSON -> JsonText.of(MessageTree.of(message));
+      case JSON -> json(PRINTER, message);
       case YAML -> yaml(message);
     };
   }
 
+  /**
+   * Like {@link #text}, for one of many messages. JSON takes one line, so that a shell can read it.
+   */
+  public String event(Message message, Supplier<List<String>> table) {
+    return this == JSON
+        ? json(PRINTER.omittingInsignificantWhitespace(), message)
+        : text(message, table);
+  }
+
+  private static String json(JsonFormat.Printer printer, Message message) {
+    try {
+      return printer.print(message);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalArgumentException("only a field of the type Any cannot be printed", e);
+    }
+  }
+
   private static String yaml(Message message) {
+    Object tree =
+        new GsonBuilder()
+            .setObjectToNumberStrategy(ToNumberPolicy.LONG_OR_DOUBLE)
+            .create()
+            .fromJson(json(PRINTER, message), Object.class);
     DumpSettings settings =
         DumpSettings.builder()
             .setDefaultFlowStyle(FlowStyle.BLOCK)
@@ -33,7 +60,7 @@ public enum Format {
             .setWidth(Integer.MAX_VALUE)
             .setUseUnicodeEncoding(false)
             .build();
-    return new Dump(settings).dumpToString(MessageTree.of(message)).stripTrailing();
+    return new Dump(settings).dumpToString(tree).stripTrailing();
   }
 
   @Override

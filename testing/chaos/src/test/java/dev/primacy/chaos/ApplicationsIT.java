@@ -201,7 +201,7 @@ class ApplicationsIT {
           .atMost(RealCluster.SOON)
           .untilAsserted(() ->
               assertThat(shell.said())
-                  .anyMatch(line -> line.matches("\\{.*" + next + "\",\"certain\": true.*}")));
+                  .anyMatch(line -> line.matches("\\{.*" + next + "\",\"certain\":true.*}")));
       assertThat(server(jdbc)).isEqualTo(next.host());
       assertThat(
               OtherProgram.start(cluster, "psql", before.uri(), "-c", "select inet_server_addr()")

@@ -3,7 +3,7 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.api.JsonText;
+import com.google.gson.Gson;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,12 +34,12 @@ record Browser(String session) {
   }
 
   void open(String url) throws IOException, InterruptedException {
-    WebAnswer.to("POST", session + "/url", JsonText.of(Map.of("url", url)));
+    WebAnswer.to("POST", session + "/url", new Gson().toJson(Map.of("url", url)));
   }
 
   /** Returns the value of an expression in JavaScript, as JSON. */
   String evaluate(String expression) throws IOException, InterruptedException {
-    String script = JsonText.of(Map.of("script", "return " + expression, "args", List.of()));
+    String script = new Gson().toJson(Map.of("script", "return " + expression, "args", List.of()));
     return find("\"value\":(.*)}", WebAnswer.to("POST", session + "/execute/sync", script).body());
   }
 
