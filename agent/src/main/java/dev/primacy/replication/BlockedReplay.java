@@ -74,12 +74,16 @@ final class BlockedReplay {
     if (!session.one(GETS_NO_WAL, row -> row.getBoolean(1))) {
       return;
     }
-    if (!session.query(RESUME, row -> true).isEmpty()) {
-      LOG.warn("replay was paused, and is resumed: until then this standby would get no new WAL");
-    }
+    resume(session);
     if (acknowledges
         && instance.state().heldUp().equals(Optional.of(ReplayBlockReason.IN_CONFLICT))) {
       endReaders(session);
+    }
+  }
+
+  static void resume(SuperuserSession session) throws SQLException {
+    if (!session.query(RESUME, row -> true).isEmpty()) {
+      LOG.warn("replay was paused, and is resumed: until then this standby would get no new WAL");
     }
   }
 

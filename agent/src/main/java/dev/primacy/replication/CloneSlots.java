@@ -57,7 +57,7 @@ final class CloneSlots {
 
   /** Lets the source of a rewind keep its WAL, from its last checkpoint on. */
   synchronized void reserve(Address source) throws IOException, SQLException {
-    try (Connection connection = HistoryFetch.connect(config, source);
+    try (Connection connection = new CopySource(config, source).connectForReplication();
         Statement statement = connection.createStatement()) {
       Optional<String> earlier =
           DurableFiles.read(note)
@@ -127,7 +127,7 @@ final class CloneSlots {
     if (source.isEmpty() || words.length < 2) {
       return true; // the file was damaged
     }
-    try (Connection connection = HistoryFetch.connect(config, source.get());
+    try (Connection connection = new CopySource(config, source.get()).connectForReplication();
         Statement statement = connection.createStatement()) {
       if (end.isPresent() && end(statement).bytesSince(end.get()) > CAUGHT_UP_BYTES) {
         return false;

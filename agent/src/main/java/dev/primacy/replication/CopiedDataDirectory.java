@@ -38,7 +38,7 @@ record CopiedDataDirectory(DataDirectory directory) {
     new WalEndAtFollow(directory).forget();
     new StandbyNote(directory).put();
     new HostOwnedFiles(config).put(directory.path(), edited);
-    new HistoryFetch(config, source).into(directory.history());
+    new CopySource(config, source).fetchHistory(directory.history());
     directory.writeToken(token);
   }
 }

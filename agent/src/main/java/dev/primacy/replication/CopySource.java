@@ -3,13 +3,17 @@ package dev.primacy.replication;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.TextWithAnyBytes;
 import dev.primacy.postgres.ConnInfo;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.EpochMarkerTable;
+import dev.primacy.postgres.HistoryFiles;
 import dev.primacy.postgres.HostOwnedFiles;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.OwnDatabase;
 import dev.primacy.postgres.SessionOptions;
+import dev.primacy.postgres.TwinTimelines;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -21,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Properties;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -31,6 +36,7 @@ import java.util.TreeMap;
  */
 final class CopySource {
 
+  private static final String UNDEFINED_FILE = "58P01";
   private static final int CONNECT_SECONDS = 5;
   private static final int ANSWER_SECONDS = 10;
   private static final String TABLESPACES =
@@ -172,8 +178,70 @@ final class CopySource {
     }
   }
 
+  /**
+   * Fetches the timeline history files. A base backup contains only the newest one, but a standby
+   * that follows this node later requests all of them.
+   */
+  void fetchHistory(HistoryFiles copy) throws SQLException, IOException {
+    int own = copy.newestNumber();
+    if (own == 1) {
+      return;
+    }
+    try (Connection connection = connectForReplication();
+        Statement statement = connection.createStatement()) {
+      for (int timeline = 2; timeline <= own; timeline++) {
+        if (!copy.exists(timeline)) {
+          Optional<String> text = historyFile(statement, timeline);
+          if (text.isPresent()) {
+            DurableFiles.write(copy.file(timeline), text.get());
+          }
+        }
+      }
+    }
+  }
+
+  /** Returns the first timeline from {@code first} on of which the source has a twin. */
+  OptionalInt twin(HistoryFiles own, int first) throws SQLException, IOException {
+    int newest = own.newestNumber();
+    try (Connection connection = connectForReplication();
+        Statement statement = connection.createStatement()) {
+      for (int timeline = Math.max(2, first); timeline <= newest; timeline++) {
+        if (new TwinTimelines(own).isTwin(timeline, historyFile(statement, timeline).orElse(""))) {
+          return OptionalInt.of(timeline);
+        }
+      }
+    }
+    return OptionalInt.empty();
+  }
+
+  private static Optional<String> historyFile(Statement statement, int timeline)
+      throws SQLException {
+    try (ResultSet file = statement.executeQuery("TIMELINE_HISTORY " + timeline)) {
+      return file.next()
+          ? Optional.of(TextWithAnyBytes.decode(file.getBytes(2)))
+          : Optional.empty();
+    } catch (SQLException e) {
+      // The source has no file for this number, so its history does not contain it.
+      if (!UNDEFINED_FILE.equals(e.getSQLState())) {
+        throw e;
+      }
+      return Optional.empty();
+    }
+  }
+
+  /** Opens a replication connection, as a WAL receiver does. */
+  Connection connectForReplication() throws SQLException, IOException {
+    return connect("", Map.of("replication", "true", "preferQueryMode", "simple"));
+  }
+
   private Connection connect() throws SQLException, IOException {
+    return connect(EpochMarkerTable.DATABASE, Map.of("tcpKeepAlive", "true"));
+  }
+
+  private Connection connect(String database, Map<String, String> options)
+      throws SQLException, IOException {
     Properties properties = new Properties();
+    options.forEach(properties::setProperty);
     properties.setProperty("user", config.replication().user());
     properties.setProperty(
         "password", HostOwnedFiles.password(config.replication().passwordFile()));
@@ -181,9 +249,8 @@ final class CopySource {
     properties.setProperty("assumeMinServerVersion", "13");
     properties.setProperty("connectTimeout", Integer.toString(CONNECT_SECONDS));
     properties.setProperty("socketTimeout", Integer.toString(ANSWER_SECONDS));
-    properties.setProperty("tcpKeepAlive", "true");
+
     properties.setProperty("options", SessionOptions.forReplicationRole(config));
-    return DriverManager.getConnection(
-        "jdbc:postgresql://" + address + "/" + EpochMarkerTable.DATABASE, properties);
+    return DriverManager.getConnection("jdbc:postgresql://" + address + "/" + database, properties);
   }
 }

@@ -7,6 +7,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.Postmaster;
 import dev.primacy.postgres.SuperuserSession;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Loads a durability rule on a primary and proves that it is in effect. {@code SHOW} proves
@@ -127,7 +129,7 @@ final class DurabilityRuleLoading {
     }
     boolean wasEmpty = known.isEmpty() || known.get().isAsync();
     return senders instanceof EffectOutcome.Done && wasEmpty && !rule.isAsync()
-        ? new CheckpointerReload(instance).prove(deadline)
+        ? awaitCheckpointer(deadline)
         : senders;
   }
 
@@ -193,6 +195,42 @@ final class DurabilityRuleLoading {
                 senders(session).stream()
                     .allMatch(s -> !changed.contains(s.name()) || s.hasLoaded(names))),
         "a walsender has not loaded the rule");
+  }
+
+  /**
+   * Proves that the checkpointer process has applied the last configuration reload. It requests a
+   * checkpoint and waits until that has begun, because the checkpointer reads its configuration
+   * first. It does not wait for the end of the checkpoint, which may take minutes.
+   */
+  private EffectOutcome awaitCheckpointer(Deadline deadline) throws SQLException, IOException {
+    LocalServerSettings config = instance.config();
+    // A new session: before the postmaster creates it, it has signalled the reload to all
+    // processes.
+    SuperuserSession asking = SuperuserSession.open(config, config.times().effect());
+    int pid = asking.one("select pg_backend_pid()", row -> row.getInt(1));
+    AtomicBoolean ended = new AtomicBoolean();
+    Thread.ofVirtual().name("checkpoint").start(() -> checkpoint(asking, ended));
+    SuperuserSession session = instance.session();
+    return EffectOutcome.doneIf(
+        deadline.await(INTERVAL, () -> ended.get() || waitsForItsEnd(session, pid)),
+        "the checkpointer has not loaded the rule");
+  }
+
+  private static boolean waitsForItsEnd(SuperuserSession session, int pid) throws SQLException {
+    return session.one(
+        "select count(*) from pg_stat_get_activity(%d) where wait_event = 'CheckpointDone'"
+            .formatted(pid),
+        row -> row.getInt(1) > 0);
+  }
+
+  private static void checkpoint(SuperuserSession asking, AtomicBoolean ended) {
+    try (asking) {
+      asking.answerAnyTime();
+      asking.execute("checkpoint");
+      ended.set(true);
+    } catch (SQLException e) {
+      // Nothing is proven, so the caller waits until its deadline.
+    }
   }
 
   private static Set<String> names(DurabilityRule rule) {

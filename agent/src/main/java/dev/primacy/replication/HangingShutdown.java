@@ -2,6 +2,7 @@ package dev.primacy.replication;
 
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.fencing.Stopping;
+import dev.primacy.monitor.ObservedDuration;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.EffectOutcome;
 import dev.primacy.postgres.Libc;
@@ -85,7 +86,7 @@ final class HangingShutdown {
 
   private void measure(ShutdownWait wait) {
     long now = System.nanoTime();
-    Duration step = Duration.ofNanos(Math.min(now - lookedAt, MOST_PER_LOOK.toNanos()));
+    Duration step = ObservedDuration.between(lookedAt, now, MOST_PER_LOOK);
     lookedAt = now;
     boolean sameStage = wait.stage() == last.stage();
     inStage = sameStage ? inStage.plus(step) : Duration.ZERO;

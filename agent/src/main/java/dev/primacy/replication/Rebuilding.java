@@ -11,7 +11,6 @@ import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.DataDirectory;
 import dev.primacy.postgres.EffectOutcome;
-import dev.primacy.postgres.Libc;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.ReplayBlockReason;
 import dev.primacy.postgres.ServerState;
@@ -155,12 +154,12 @@ final class Rebuilding {
   private EffectOutcome endCleanly(Deadline deadline) throws IOException, SQLException {
     EffectOutcome started = new Starting(instance, notes).detached(deadline);
     if (instance.postmaster().flatMap(notes::closedEnd).isPresent()) {
-      return stopFast(deadline); // it lets nobody in, but has replayed all its WAL
+      return stopAndWait(deadline); // it lets nobody in, but has replayed all its WAL
     }
     return started
         .then(() -> awaitReplayed(deadline))
         .then(() -> aside(() -> restartpoint(deadline)))
-        .then(() -> stopFast(deadline));
+        .then(() -> stopAndWait(deadline));
   }
 
   private EffectOutcome awaitReplayed(Deadline deadline) throws IOException, SQLException {
@@ -183,7 +182,7 @@ final class Rebuilding {
     try {
       ServerState state = instance.state();
       if (state.heldUp().filter(ReplayBlockReason.PAUSED::equals).isPresent()) {
-        instance.session().execute("select pg_wal_replay_resume()");
+        BlockedReplay.resume(instance.session());
       } else if (state.heldUp().filter(ReplayBlockReason.IN_CONFLICT::equals).isPresent()) {
         BlockedReplay.endReaders(instance.session());
       }
@@ -211,8 +210,9 @@ final class Rebuilding {
     }
   }
 
-  private EffectOutcome stopFast(Deadline deadline) throws IOException, SQLException {
-    instance.postmaster().ifPresent(p -> p.signal(Libc.SIGINT));
+  private EffectOutcome stopAndWait(Deadline deadline) throws IOException, SQLException {
+    EffectOutcome _ = new Stopping(instance).beginCleanly(); // it may just have ended by itself
+
     if (!instance.turn().await(deadline.orIn(CLEAN_STOP), INTERVAL, instance::hasEnded)) {
       throw notYet("stopped");
     }

@@ -221,7 +221,7 @@ final class Rewinding {
       return impossible("pg_rewind found nothing to rewind: " + said);
     }
     OptionalInt twin =
-        new HistoryFetch(config, source).twin(target().history(), parting.get().timeline());
+        new CopySource(config, source).twin(target().history(), parting.get().timeline());
     if (twin.isPresent()) {
       return impossible(
           "%s has another timeline %d than this node, and pg_rewind cannot tell them apart"

@@ -65,7 +65,7 @@ final class UpstreamLogin {
   }
 
   private void test(Address upstream) {
-    try (Connection _ = HistoryFetch.connect(config, upstream)) {
+    try (Connection _ = new CopySource(config, upstream).connectForReplication()) {
       refusal = Optional.empty();
     } catch (SQLException e) {
       // Any other failure says nothing about the login: the upstream may be down or busy.

@@ -1,13 +1,21 @@
 package dev.primacy.localcluster;
 
 import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.CreateClusterRequest;
+import dev.primacy.api.v1.ExplainRequest;
 import dev.primacy.api.v1.ExplainResponse;
+import dev.primacy.api.v1.HistoryRequest;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
+import dev.primacy.api.v1.OperatorServiceGrpc.OperatorServiceBlockingStub;
+import dev.primacy.api.v1.ReinitNodeRequest;
+import dev.primacy.api.v1.ResumeFailoversRequest;
+import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.SwitchoverFinding;
+import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.NodeId;
@@ -16,6 +24,7 @@ import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ConnectionString;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.operatorclient.ManagerClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -27,7 +36,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Three managers and some PostgreSQL nodes with their agents, as processes of this host. It can
@@ -35,6 +46,10 @@ import java.util.function.Predicate;
  */
 public final class LocalCluster implements AutoCloseable {
 
+  // After a bulk load, the primary may have written much that no manager has seen: see ADR 0016.
+  private static final long MOST_LOST_BYTES = 1L << 30;
+  private static final Duration ANSWER = Duration.ofSeconds(2);
+  private static final Duration LEADER_AGREED = Duration.ofMinutes(1);
   private static final Duration POLL = Duration.ofMillis(200);
   // The log may grow by a few entries between two queries.
   private static final long CAUGHT_UP = 5;
@@ -48,16 +63,15 @@ public final class LocalCluster implements AutoCloseable {
           SwitchoverCheck.SWITCHOVER_CHECK_TARGET_REACHED,
           SwitchoverCheck.SWITCHOVER_CHECK_PRIMARY_HEALTHY);
 
-  private final PortReservations ports = new PortReservations();
+  private final Ports.Reservations ports = new Ports.Reservations();
   private final LocalClusterLayout plan;
   private final LocalClusterProcesses processes;
-  private final LocalClusterClient asked;
+  private @Nullable ManagerClient managers; // guarded by this
 
   private LocalCluster(LocalClusterLayout.Wish wish, Optional<HostPlacement> site, boolean learns) {
     this.plan = LocalClusterLayout.of(wish, site.orElseGet(() -> Ports.ofThisHost(ports)));
     this.processes =
         new LocalClusterProcesses(plan, StagedProgram.launcher(plan.program()), learns);
-    this.asked = new LocalClusterClient(plan);
   }
 
   /** Writes all files that the processes need, but starts none. */
@@ -119,7 +133,7 @@ public final class LocalCluster implements AutoCloseable {
     var _ =
         await("the managers to elect a leader", MANAGERS_UP, status -> leader(status).isPresent());
     progress.accept("creating cluster " + plan.cluster());
-    asked.create();
+    create();
     int nodes = plan.nodes().size();
     progress.accept(
         nodes == 1
@@ -184,26 +198,40 @@ public final class LocalCluster implements AutoCloseable {
 
   /** Returns the current state as any manager knows it; empty while none answers. */
   public Optional<StatusResponse> status() {
-    return asked.status();
+    StatusRequest everything = StatusRequest.getDefaultInstance();
+    try {
+      return Optional.of(ask(operator -> operator.status(everything)));
+    } catch (CommandFailure e) {
+      return Optional.empty();
+    }
   }
 
   /** Explains the last change of primary. */
   public ExplainResponse explain() {
-    return asked.explain();
+    ExplainRequest last = ExplainRequest.newBuilder().setCluster(plan.cluster().name()).build();
+    return ask(operator -> operator.explain(last));
   }
 
   public HistoryResponse history() {
-    return asked.history();
+    HistoryRequest whole = HistoryRequest.newBuilder().setCluster(plan.cluster().name()).build();
+    return ask(operator -> operator.history(whole));
   }
 
   /** Does what {@code primacy resume} does; returns how many failovers had been counted. */
   public int resumeFailovers() {
-    return asked.resumeFailovers();
+    ResumeFailoversRequest request =
+        ResumeFailoversRequest.newBuilder().setCluster(plan.cluster().name()).build();
+    return ask(operator -> operator.resumeFailovers(request)).getCounted();
   }
 
   /** Does what {@code primacy reinit} does. */
   public void reinit(NodeId node) {
-    asked.reinit(node);
+    ReinitNodeRequest request =
+        ReinitNodeRequest.newBuilder()
+            .setCluster(plan.cluster().name())
+            .setNode(node.name())
+            .build();
+    var _ = ask(operator -> operator.reinitNode(request));
   }
 
   /** Returns the current primary. */
@@ -249,7 +277,7 @@ public final class LocalCluster implements AutoCloseable {
       boolean leads =
           plan.managers().stream()
               .filter(m -> processes.manager(m.id()).isAlive())
-              .anyMatch(asked::leads);
+              .anyMatch(this::leads);
       if (leads) {
         return true;
       }
@@ -306,7 +334,8 @@ public final class LocalCluster implements AutoCloseable {
 
   /** Returns what would prevent a switchover, and what it would cost. */
   public SwitchoverResponse wouldSwitchover(NodeId to) {
-    return asked.wouldSwitchover(to);
+    SwitchoverRequest request = switchoverTo(to).setDryRun(true).build();
+    return ask(operator -> operator.switchover(request));
   }
 
   /**
@@ -316,10 +345,10 @@ public final class LocalCluster implements AutoCloseable {
    */
   public void switchover(NodeId to) {
     long deadline = System.nanoTime() + READY.toNanos();
-    SwitchoverResponse ordered = asked.switchover(to);
+    SwitchoverResponse ordered = requestSwitchover(to);
     while (comesByItself(ordered) && deadline - System.nanoTime() > 0) {
       pause();
-      ordered = asked.switchover(to);
+      ordered = requestSwitchover(to);
     }
     if (ordered.getOperation() == 0) {
       throw new CommandFailure(
@@ -332,6 +361,57 @@ public final class LocalCluster implements AutoCloseable {
         refused.getFindingsList().stream().filter(finding -> !finding.getPassed()).toList();
     return !failed.isEmpty()
         && failed.stream().allMatch(finding -> COMING.contains(finding.getCheck()));
+  }
+
+  private void create() {
+    CreateClusterRequest.Builder request =
+        CreateClusterRequest.newBuilder()
+            .setCluster(plan.cluster().name())
+            .setMaxFailovers(plan.maxFailovers());
+    if (plan.isAsync()) {
+      request.setAsync(true).setMaxDataLossBytes(MOST_LOST_BYTES).setLeaseWithoutWatchdog(true);
+    }
+    try (ManagerClient patient =
+        new ManagerClient(plan.managerAddresses(), LEADER_AGREED, plan.certificate())) {
+      patient.order(operator -> operator.createCluster(request.build()));
+    }
+  }
+
+  /** Whether this manager says that it is the leader; false while it does not answer. */
+  private boolean leads(PlannedManager manager) {
+    try (ManagerClient one =
+        new ManagerClient(List.of(manager.api()), ANSWER, plan.certificate())) {
+      return one
+          .operator(operator -> operator.status(StatusRequest.getDefaultInstance()))
+          .getManagersList()
+          .stream()
+          .filter(m -> m.getId().equals(manager.id().name()))
+          .anyMatch(m -> m.getRole() == ManagerRole.MANAGER_ROLE_LEADER);
+    } catch (CommandFailure e) {
+      return false;
+    }
+  }
+
+  private SwitchoverRequest.Builder switchoverTo(NodeId to) {
+    return SwitchoverRequest.newBuilder()
+        .setCluster(plan.cluster().name())
+        .setTo(to.name())
+        .setRequestedBy("local cluster");
+  }
+
+  private SwitchoverResponse requestSwitchover(NodeId to) {
+    SwitchoverRequest request = switchoverTo(to).build();
+    try (ManagerClient patient =
+        new ManagerClient(plan.managerAddresses(), LEADER_AGREED, plan.certificate())) {
+      return patient.order(operator -> operator.switchover(request));
+    }
+  }
+
+  private synchronized <T> T ask(Function<OperatorServiceBlockingStub, T> question) {
+    if (managers == null) {
+      managers = new ManagerClient(plan.managerAddresses(), ANSWER, plan.certificate());
+    }
+    return managers.leader(question);
   }
 
   /** Returns the process of a node's agent; empty if it does not run. */
@@ -384,7 +464,11 @@ public final class LocalCluster implements AutoCloseable {
   @Override
   public void close() {
     processes.stop();
-    asked.close();
+    synchronized (this) {
+      if (managers != null) {
+        managers.close();
+      }
+    }
     ports.close();
   }
 

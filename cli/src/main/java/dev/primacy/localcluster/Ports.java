@@ -4,8 +4,10 @@ import dev.primacy.core.cluster.Address;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.io.IOException;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -29,7 +31,7 @@ final class Ports implements HostPlacement {
   }
 
   /** Assigns ports that are free now, and reserves them. */
-  static Ports ofThisHost(PortReservations reservations) {
+  static Ports ofThisHost(Reservations reservations) {
     return new Ports(port -> canBeBound(port) && reservations.reserve(port));
   }
 
@@ -59,6 +61,31 @@ final class Ports implements HostPlacement {
       return socket.isBound();
     } catch (IOException e) {
       return false;
+    }
+  }
+
+  /**
+   * Reserves ports, so that clusters of this host never choose the same ones, even if they start at
+   * the same moment. The processes of a cluster bind their TCP ports only later. So this class
+   * binds the UDP ports with the same numbers, which nobody uses.
+   */
+  static final class Reservations implements AutoCloseable {
+
+    private final List<DatagramSocket> reserved = new ArrayList<>();
+
+    /** Returns false if another cluster has reserved the port. */
+    boolean reserve(int port) {
+      try {
+        reserved.add(new DatagramSocket(port, InetAddress.ofLiteral(LOOPBACK)));
+        return true;
+      } catch (IOException e) {
+        return false;
+      }
+    }
+
+    @Override
+    public void close() {
+      reserved.forEach(DatagramSocket::close);
     }
   }
 }

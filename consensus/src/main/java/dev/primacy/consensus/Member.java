@@ -75,7 +75,7 @@ public record Member(ManagerId id, long incarnation, String address, String api)
 
   RaftPeer peer() {
     // Equal priorities: a member that returns does not take leadership over by itself.
-    // Ratis itself does not use the client address: RaftPortFilter refuses such clients.
+    // Ratis itself does not use the client address: RaftPortSecurity refuses such clients.
     return RaftPeer.newBuilder()
         .setId(peerId())
         .setAddress(address)

@@ -2,12 +2,14 @@ package dev.primacy.consensus;
 
 import dev.primacy.consensus.MemberIdentity.Stage;
 import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.os.DirectoryLock;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftGroup;
@@ -26,6 +28,15 @@ import org.slf4j.LoggerFactory;
 public final class RaftDirectory implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftDirectory.class);
+
+  /**
+   * Name of the file that orders the next start to abandon the directory. It is moved last, so that
+   * an interrupted move is resumed.
+   */
+  private static final String LEAVE = "leave";
+
+  private static final String LOCK = "lock";
+  private static final List<String> FILES = List.of("identity", "mark", "raft", "removed", LEAVE);
 
   private final Path root;
   private final DirectoryLock lock;
@@ -69,11 +80,7 @@ public final class RaftDirectory implements AutoCloseable {
     if (!Files.isRegularFile(root.resolve("identity"))) {
       return isUnused(root) ? new Opening.Lost(root + " is empty") : foreign(root);
     }
-    DirectoryLock lock = DirectoryLock.tryTake(root);
-    if (lock == null) {
-      return inUse(root);
-    }
-    return holding(lock, () -> recoverLocked(root, self, address, lock));
+    return holding(root, lock -> recoverLocked(root, self, address, lock));
   }
 
   /**
@@ -91,13 +98,9 @@ public final class RaftDirectory implements AutoCloseable {
             .findFirst()
             .orElseThrow(() -> new IllegalArgumentException(self + " is not one of " + members));
     Files.createDirectories(root);
-    DirectoryLock lock = DirectoryLock.tryTake(root);
-    if (lock == null) {
-      return inUse(root);
-    }
     return holding(
-        lock,
-        () -> bootstrapLocked(root, MemberIdentity.founding(member, members, founding), lock));
+        root,
+        lock -> bootstrapLocked(root, MemberIdentity.founding(member, members, founding), lock));
   }
 
   /**
@@ -106,14 +109,10 @@ public final class RaftDirectory implements AutoCloseable {
    */
   public static Opening join(Path root, Member self, UUID group) throws IOException {
     Files.createDirectories(root);
-    DirectoryLock lock = DirectoryLock.tryTake(root);
-    if (lock == null) {
-      return inUse(root);
-    }
     return holding(
-        lock,
-        () -> {
-          RaftFilesArchive.everythingIn(root);
+        root,
+        lock -> {
+          moveFilesAside(root);
           MemberIdentity joining = MemberIdentity.joining(self, group);
           joining.write(root.resolve("identity"));
           return new Opening.Ready(new RaftDirectory(root, lock, joining));
@@ -122,12 +121,11 @@ public final class RaftDirectory implements AutoCloseable {
 
   /** Orders the next start to give up this membership. The process has to end for that. */
   public static void orderToLeave(Path root) throws IOException {
-    DurableFiles.write(
-        root.resolve(RaftFilesArchive.ORDER), "the group has lost its majority for good\n");
+    DurableFiles.write(root.resolve(LEAVE), "the group has lost its majority for good\n");
   }
 
   public static boolean isToBeLeft(Path root) {
-    return Files.exists(root.resolve(RaftFilesArchive.ORDER));
+    return Files.exists(root.resolve(LEAVE));
   }
 
   /**
@@ -135,16 +133,41 @@ public final class RaftDirectory implements AutoCloseable {
    * directory.
    */
   public static boolean setAside(Path root) throws IOException {
-    DirectoryLock lock = DirectoryLock.tryTake(root);
-    if (lock == null) {
+    Optional<DirectoryLock> lock = DirectoryLock.tryTake(root.resolve(LOCK));
+    if (lock.isEmpty()) {
       return false;
     }
     try {
-      RaftFilesArchive.everythingIn(root);
+      moveFilesAside(root);
       return true;
     } finally {
-      lock.release();
+      lock.get().release();
     }
+  }
+
+  /**
+   * Keeps the files, because this log may be the only copy if the group is lost. The next call
+   * finishes an interrupted move.
+   */
+  private static void moveFilesAside(Path root) throws IOException {
+    List<Path> found = FILES.stream().map(root::resolve).filter(Files::exists).toList();
+    if (found.isEmpty()) {
+      return;
+    }
+    Path aside = unusedFolderIn(root.resolve("set-aside"));
+    Files.createDirectories(aside);
+    for (Path file : found) {
+      Files.move(file, aside.resolve(root.relativize(file)));
+    }
+    DurableFiles.syncDirectory(root);
+  }
+
+  private static Path unusedFolderIn(Path folder) {
+    int number = 1;
+    while (Files.exists(folder.resolve(Integer.toString(number)))) {
+      number++;
+    }
+    return folder.resolve(Integer.toString(number));
   }
 
   private static Opening bootstrapLocked(Path root, MemberIdentity founding, DirectoryLock lock)
@@ -237,19 +260,26 @@ public final class RaftDirectory implements AutoCloseable {
   }
 
   private interface Attempt {
-    Opening make() throws IOException;
+    Opening make(DirectoryLock lock) throws IOException;
   }
 
-  /** Releases the lock unless the directory was opened. */
-  private static Opening holding(DirectoryLock lock, Attempt attempt) throws IOException {
+  /**
+   * Locks the directory before anything is read or repaired; Ratis' own lock comes too late for
+   * that. Releases the lock unless the directory was opened.
+   */
+  private static Opening holding(Path root, Attempt attempt) throws IOException {
+    Optional<DirectoryLock> lock = DirectoryLock.tryTake(root.resolve(LOCK));
+    if (lock.isEmpty()) {
+      return inUse(root);
+    }
     boolean opened = false;
     try {
-      Opening opening = attempt.make();
+      Opening opening = attempt.make(lock.get());
       opened = opening instanceof Opening.Ready;
       return opening;
     } finally {
       if (!opened) {
-        lock.release();
+        lock.get().release();
       }
     }
   }

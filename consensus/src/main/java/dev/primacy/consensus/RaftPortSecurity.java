@@ -5,8 +5,14 @@ import dev.primacy.tls.TlsFiles;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.ratis.grpc.GrpcTlsConfig;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.thirdparty.io.grpc.ChannelCredentials;
 import org.apache.ratis.thirdparty.io.grpc.InsecureChannelCredentials;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.TlsChannelCredentials;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 
@@ -41,5 +47,30 @@ final class RaftPortSecurity {
                 .trustManager(own.trusting(Set.of(CertificateRole.MANAGER)))
                 .build())
         .orElseGet(InsecureChannelCredentials::create);
+  }
+
+  /**
+   * Lets only Raft calls and leader checks through to the Raft port. Ratis also offers calls that
+   * change the configuration, transfer leadership and write, and it does not authenticate the
+   * caller.
+   *
+   * <p>Separate ports on loopback would still serve every user of this host. A configured port 0
+   * does not help either: Ratis then serves these calls on the Raft port. Primacy needs neither
+   * service, because it holds the server object.
+   */
+  static final class CallFilter implements ServerInterceptor {
+
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      String service = call.getMethodDescriptor().getServiceName();
+      if (RaftServerProtocolServiceGrpc.SERVICE_NAME.equals(service)
+          || LeaderCrashCheckService.SERVICE.equals(service)) {
+        return next.startCall(call, headers);
+      }
+      call.close(
+          Status.PERMISSION_DENIED.withDescription(service + " is not offered"), new Metadata());
+      return new ServerCall.Listener<>() {};
+    }
   }
 }

@@ -8,6 +8,8 @@ import java.io.UncheckedIOException;
 import java.lang.Thread.UncaughtExceptionHandler;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -16,7 +18,6 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 import org.apache.ratis.util.ExitUtils;
-import org.jspecify.annotations.Nullable;
 
 /** The replicated log, implemented with Apache Ratis: one server and one group in one directory. */
 public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
@@ -32,10 +33,14 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   private final RaftServer server;
   private final EntrySubmitter submissions;
   private final LeadershipConfirmer confirmations;
-  private final LeadershipTransfer handovers;
-  private final MemberChanges memberChanges;
-  private @Nullable RaftWatch watch;
-  private @Nullable RaftWatch diskWatch;
+  private final RaftGroupAdmin admin;
+
+  // A Ratis server that fails by itself reports nothing, so it is checked regularly. Each of the
+  // two
+  // checks has a thread, because a stalled disk blocks one of them.
+  private final ScheduledExecutorService checks =
+      Executors.newScheduledThreadPool(
+          2, Thread.ofPlatform().name("log-check-", 1).daemon().factory());
 
   private RatisLog(
       RaftDirectory directory,
@@ -56,8 +61,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     server = build(directory, replicated, leaders, tls, around);
     submissions = new EntrySubmitter(server, directory.group().getGroupId(), events);
     confirmations = new LeadershipConfirmer(() -> submissions.submit(entries.confirmation()));
-    handovers = new LeadershipTransfer(server, directory.group().getGroupId());
-    memberChanges = new MemberChanges(server, directory.group().getGroupId());
+    admin = new RaftGroupAdmin(server, directory.group().getGroupId());
   }
 
   /**
@@ -83,10 +87,9 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     try {
       log.server.start();
       directory.formed();
-      String name = directory.self().id().name();
-      log.watch = new RaftWatch(name + "-log-watch", EVERY_MILLIS, log::look);
-      StalledLeader stalls = new StalledLeader(log.server, directory.group(), log.handovers);
-      log.diskWatch = new RaftWatch(name + "-log-disk", StalledDisk.EVERY_MILLIS, stalls::check);
+      log.repeat(EVERY_MILLIS, log::look);
+      StalledLeader stalls = new StalledLeader(log.server, directory.group(), log.admin);
+      log.repeat(StalledDisk.EVERY_MILLIS, stalls::check);
       return log;
     } catch (IOException | RuntimeException e) {
       log.close();
@@ -144,7 +147,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
               .addTransportFilter(leaders)
               .addService(LeaderCrashCheckService.service(leaders::testify));
           around.interceptors().forEach(services::intercept);
-          return services.intercept(new RaftPortFilter()); // the last one is called first
+          return services.intercept(
+              new RaftPortSecurity.CallFilter()); // the last one is called first
         });
     return RaftServer.newBuilder()
         .setServerId(RaftPeerId.valueOf(directory.self().peerId()))
@@ -167,18 +171,18 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   }
 
   @Override
-  public CompletionStage<LeadershipTransferResult> handOver(ManagerId to) {
-    return handovers.to(to);
+  public CompletionStage<GroupChangeResult> handOver(ManagerId to) {
+    return admin.transferLeadership(to);
   }
 
   @Override
-  public CompletionStage<MemberChangeResult> add(Member newcomer) {
-    return memberChanges.add(newcomer);
+  public CompletionStage<GroupChangeResult> add(Member newcomer) {
+    return admin.add(newcomer);
   }
 
   @Override
-  public CompletionStage<MemberChangeResult> remove(ManagerId manager) {
-    return memberChanges.remove(manager);
+  public CompletionStage<GroupChangeResult> remove(ManagerId manager) {
+    return admin.remove(manager);
   }
 
   private void compareAmongManagers(AppliedState.Checkpoint checkpoint) {
@@ -200,6 +204,10 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   @Override
   public LogStatus status() {
     return RatisStatusReader.read(server, directory.group());
+  }
+
+  private void repeat(long everyMillis, Runnable check) {
+    var _ = checks.scheduleWithFixedDelay(check, everyMillis, everyMillis, TimeUnit.MILLISECONDS);
   }
 
   private void look() {
@@ -231,12 +239,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   @Override
   public void close() {
     events.close();
-    if (watch != null) {
-      watch.close();
-    }
-    if (diskWatch != null) {
-      diskWatch.close();
-    }
+    checks.shutdownNow();
     leaders.close();
     submissions.close();
     try {

@@ -29,12 +29,12 @@ final class StalledLeader {
   private final StalledDisk disk = new StalledDisk();
   private final RaftServer server;
   private final RaftGroup group;
-  private final LeadershipTransfer transfer;
+  private final RaftGroupAdmin admin;
 
-  StalledLeader(RaftServer server, RaftGroup group, LeadershipTransfer transfer) {
+  StalledLeader(RaftServer server, RaftGroup group, RaftGroupAdmin admin) {
     this.server = server;
     this.group = group;
-    this.transfer = transfer;
+    this.admin = admin;
   }
 
   /** Checks once. Called every {@link StalledDisk#EVERY_MILLIS}. */
@@ -67,6 +67,6 @@ final class StalledLeader {
         to);
     // The result means nothing: this member cannot write down who leads now. If it leads still, a
     // later check repeats the transfer.
-    var _ = transfer.to(to);
+    var _ = admin.transferLeadership(to);
   }
 }

@@ -62,9 +62,9 @@ final class FailuresIT {
       group.add(5);
       ManagerId next = new ManagerId(group.follower());
 
-      LeadershipTransferResult handover = group.handOver(next);
+      GroupChangeResult handover = group.handOver(next);
 
-      assertThat(handover).isEqualTo(new LeadershipTransferResult.Done());
+      assertThat(handover).isEqualTo(new GroupChangeResult.Done());
       assertThat(group.leader()).isEqualTo(next.name());
       assertThat(group.add(1)).isInstanceOf(Applied.class);
       group.awaitState(6);
@@ -79,9 +79,9 @@ final class FailuresIT {
       group.stop(stopped);
 
       assertThat(group.handOver(new ManagerId(stopped)))
-          .isInstanceOf(LeadershipTransferResult.Failed.class);
+          .isInstanceOf(GroupChangeResult.Failed.class);
       assertThat(group.handOver(new ManagerId("stranger")))
-          .isInstanceOf(LeadershipTransferResult.Failed.class);
+          .isInstanceOf(GroupChangeResult.Failed.class);
 
       assertThat(group.leader()).isEqualTo(leader);
       assertThat(group.add(1)).isInstanceOf(Applied.class);

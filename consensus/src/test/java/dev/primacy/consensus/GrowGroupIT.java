@@ -37,7 +37,7 @@ final class GrowGroupIT {
 
     for (int i = 0; i < 2; i++) {
       String leaving = group.follower();
-      assertThat(group.remove(leaving)).isInstanceOf(MemberChangeResult.Done.class);
+      assertThat(group.remove(leaving)).isInstanceOf(GroupChangeResult.Done.class);
       group.stop(leaving);
     }
     // Three members are left. If the removed ones still counted, two would be no majority.
@@ -63,6 +63,6 @@ final class GrowGroupIT {
   }
 
   private void add(String id) throws IOException {
-    assertThat(group.add(group.startAnother(id))).isInstanceOf(MemberChangeResult.Done.class);
+    assertThat(group.add(group.startAnother(id))).isInstanceOf(GroupChangeResult.Done.class);
   }
 }

@@ -73,7 +73,7 @@ final class ReplaceMemberIT {
     String gone = group.follower();
     group.stop(gone);
 
-    MemberChangeResult change =
+    GroupChangeResult change =
         group.add(
             new dev.primacy.consensus.Member(
                 group.member(gone).id(),
@@ -81,7 +81,7 @@ final class ReplaceMemberIT {
                 group.member(gone).address(),
                 group.member(gone).api()));
 
-    assertThat(change).isInstanceOf(MemberChangeResult.Failed.class);
+    assertThat(change).isInstanceOf(GroupChangeResult.Failed.class);
     group.add(1);
     group.awaitState(2);
     assertThat(incarnations(gone)).containsExactly(1L);
@@ -90,7 +90,7 @@ final class ReplaceMemberIT {
   private void replace(String id, long incarnation) throws IOException {
     group.stop(id);
     assertThat(group.add(group.startNewcomer(id, incarnation)))
-        .isInstanceOf(MemberChangeResult.Done.class);
+        .isInstanceOf(GroupChangeResult.Done.class);
     assertThat(incarnations(id)).containsExactly(incarnation);
   }
 

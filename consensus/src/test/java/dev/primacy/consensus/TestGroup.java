@@ -236,15 +236,15 @@ final class TestGroup implements AutoCloseable {
   }
 
   /** Has the leader take a newcomer in. */
-  MemberChangeResult add(Member newcomer) {
+  GroupChangeResult add(Member newcomer) {
     return within(get(leaderAmong(othersThan(newcomer.id().name()))).log().add(newcomer));
   }
 
-  MemberChangeResult remove(String id) {
+  GroupChangeResult remove(String id) {
     return within(get(leaderAmong(othersThan(id))).log().remove(new ManagerId(id)));
   }
 
-  LeadershipTransferResult handOver(ManagerId to) {
+  GroupChangeResult handOver(ManagerId to) {
     return within(get(leader()).log().handOver(to));
   }
 

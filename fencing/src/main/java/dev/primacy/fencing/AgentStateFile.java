@@ -3,12 +3,11 @@ package dev.primacy.fencing;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.node.AgentMemory;
+import dev.primacy.os.DirectoryLock;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -17,9 +16,9 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The file in which an agent saves its {@link AgentMemory}, the state that must survive a restart.
@@ -44,17 +43,17 @@ public final class AgentStateFile implements AutoCloseable {
   private final Path directory;
   private final ClusterId cluster;
   private final NodeId node;
-  private final FileChannel lockChannel;
+  private final DirectoryLock lock;
   private final List<Path> copies;
   private List<String> known = List.of("", "");
   private int durable; // index of the copy that was synced last
   private long saves;
 
-  private AgentStateFile(Path directory, ClusterId cluster, NodeId node, FileChannel lockChannel) {
+  private AgentStateFile(Path directory, ClusterId cluster, NodeId node, DirectoryLock lock) {
     this.directory = directory;
     this.cluster = cluster;
     this.node = node;
-    this.lockChannel = lockChannel;
+    this.lock = lock;
     this.copies = List.of(directory.resolve(NAME + ".1"), directory.resolve(NAME + ".2"));
   }
 
@@ -64,16 +63,13 @@ public final class AgentStateFile implements AutoCloseable {
     Files.createDirectories(
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-    FileChannel channel =
-        FileChannel.open(
-            directory.resolve(NAME + ".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-    if (tryLock(channel) == null) {
-      channel.close();
+    Optional<DirectoryLock> lock = DirectoryLock.tryTake(directory.resolve(NAME + ".lock"));
+    if (lock.isEmpty()) {
       throw new IOException(
           directory
               + " is in use by another agent; stop that one or give this one its own state_dir");
     }
-    return new AgentStateFile(directory, cluster, node, channel);
+    return new AgentStateFile(directory, cluster, node, lock.get());
   }
 
   /**
@@ -174,14 +170,6 @@ public final class AgentStateFile implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    lockChannel.close();
-  }
-
-  private static @Nullable FileLock tryLock(FileChannel channel) throws IOException {
-    try {
-      return channel.tryLock();
-    } catch (OverlappingFileLockException e) {
-      return null;
-    }
+    lock.release();
   }
 }

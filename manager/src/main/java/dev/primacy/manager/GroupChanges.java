@@ -11,10 +11,9 @@ import dev.primacy.api.v1.RemoveManagerRequest;
 import dev.primacy.api.v1.RemoveManagerResponse;
 import dev.primacy.api.v1.ReplaceManagerRequest;
 import dev.primacy.api.v1.ReplaceManagerResponse;
-import dev.primacy.consensus.LeadershipTransferResult;
+import dev.primacy.consensus.GroupChangeResult;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.Member;
-import dev.primacy.consensus.MemberChangeResult;
 import dev.primacy.consensus.SubmissionResult;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.ManagerId;
@@ -115,12 +114,12 @@ final class GroupChanges {
             throw refusal(Reason.NOT_READY, why);
           });
       letAnotherLeadWithout(manager);
-      MemberChangeResult result =
+      GroupChangeResult result =
           await(
               membership.log().remove(manager),
               REMOVAL_SECONDS,
-              why -> new MemberChangeResult.Failed(why));
-      if (result instanceof MemberChangeResult.Failed(String reason)) {
+              why -> new GroupChangeResult.Failed(why));
+      if (result instanceof GroupChangeResult.Failed(String reason)) {
         throw refusal(
             Reason.OUTCOME_UNKNOWN,
             "the removal of %s is not confirmed yet: %s; repeat the command"
@@ -234,11 +233,11 @@ final class GroupChanges {
                     ("%s is the leader, and no other manager can take over. Start another one, or"
                             + " add one first: primacy managers add HOST:PORT")
                         .formatted(leaving)));
-    LeadershipTransferResult result =
+    GroupChangeResult result =
         await(
             membership.log().handOver(next),
             PROOF_SECONDS,
-            why -> new LeadershipTransferResult.Failed(why));
+            why -> new GroupChangeResult.Failed(why));
     LOG.info("{} is to leave the group, so {} has to lead: {}", leaving, next, result);
     throw ReplicatedClusters.notLeading(Optional.of(next));
   }
@@ -276,10 +275,10 @@ final class GroupChanges {
     return Refusal.of(reason, message).toException();
   }
 
-  private static void say(Member newcomer, MemberChangeResult change) {
+  private static void say(Member newcomer, GroupChangeResult change) {
     switch (change) {
-      case MemberChangeResult.Done _ -> LOG.info("{} is a member of the group now", newcomer);
-      case MemberChangeResult.Failed(String reason) ->
+      case GroupChangeResult.Done _ -> LOG.info("{} is a member of the group now", newcomer);
+      case GroupChangeResult.Failed(String reason) ->
           LOG.warn("{} was not added to the group yet: {}; repeat the command", newcomer, reason);
     }
   }

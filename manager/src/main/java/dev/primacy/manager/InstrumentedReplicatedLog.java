@@ -1,10 +1,9 @@
 package dev.primacy.manager;
 
-import dev.primacy.consensus.LeadershipTransferResult;
+import dev.primacy.consensus.GroupChangeResult;
 import dev.primacy.consensus.LogListener;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.Member;
-import dev.primacy.consensus.MemberChangeResult;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.consensus.SubmissionResult;
 import dev.primacy.core.cluster.ManagerId;
@@ -60,17 +59,17 @@ final class InstrumentedReplicatedLog<E, S, R> implements ReplicatedLog<E, S, R>
   }
 
   @Override
-  public CompletionStage<LeadershipTransferResult> handOver(ManagerId to) {
+  public CompletionStage<GroupChangeResult> handOver(ManagerId to) {
     return log.handOver(to);
   }
 
   @Override
-  public CompletionStage<MemberChangeResult> add(Member newcomer) {
+  public CompletionStage<GroupChangeResult> add(Member newcomer) {
     return log.add(newcomer);
   }
 
   @Override
-  public CompletionStage<MemberChangeResult> remove(ManagerId manager) {
+  public CompletionStage<GroupChangeResult> remove(ManagerId manager) {
     return log.remove(manager);
   }
 

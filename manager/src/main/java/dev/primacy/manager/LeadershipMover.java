@@ -1,6 +1,6 @@
 package dev.primacy.manager;
 
-import dev.primacy.consensus.LeadershipTransferResult;
+import dev.primacy.consensus.GroupChangeResult;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.LogStatus.Role;
 import dev.primacy.consensus.ReplicatedLog;
@@ -126,10 +126,10 @@ final class LeadershipMover implements AutoCloseable {
     return able;
   }
 
-  private static void say(ManagerId to, LeadershipTransferResult handover) {
+  private static void say(ManagerId to, GroupChangeResult handover) {
     switch (handover) {
-      case LeadershipTransferResult.Done() -> LOG.info("{} is the Raft leader now", to);
-      case LeadershipTransferResult.Failed(String reason) ->
+      case GroupChangeResult.Done() -> LOG.info("{} is the Raft leader now", to);
+      case GroupChangeResult.Failed(String reason) ->
           LOG.info(
               "the Raft leadership did not move to {}, or not in time: {}; it is tried again later",
               to,

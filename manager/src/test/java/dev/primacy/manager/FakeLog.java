@@ -1,10 +1,9 @@
 package dev.primacy.manager;
 
-import dev.primacy.consensus.LeadershipTransferResult;
+import dev.primacy.consensus.GroupChangeResult;
 import dev.primacy.consensus.LogListener;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.Member;
-import dev.primacy.consensus.MemberChangeResult;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.consensus.SubmissionResult;
 import dev.primacy.core.cluster.AllClusters;
@@ -66,19 +65,19 @@ class FakeLog implements ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> 
   }
 
   @Override
-  public CompletionStage<LeadershipTransferResult> handOver(ManagerId to) {
+  public CompletionStage<GroupChangeResult> handOver(ManagerId to) {
     handedTo.add(to);
-    return CompletableFuture.completedStage(new LeadershipTransferResult.Failed("only a fake"));
+    return CompletableFuture.completedStage(new GroupChangeResult.Failed("only a fake"));
   }
 
   @Override
-  public CompletionStage<MemberChangeResult> add(Member newcomer) {
-    return CompletableFuture.completedStage(new MemberChangeResult.Failed("only a fake"));
+  public CompletionStage<GroupChangeResult> add(Member newcomer) {
+    return CompletableFuture.completedStage(new GroupChangeResult.Failed("only a fake"));
   }
 
   @Override
-  public CompletionStage<MemberChangeResult> remove(ManagerId manager) {
-    return CompletableFuture.completedStage(new MemberChangeResult.Failed("only a fake"));
+  public CompletionStage<GroupChangeResult> remove(ManagerId manager) {
+    return CompletableFuture.completedStage(new GroupChangeResult.Failed("only a fake"));
   }
 
   @Override

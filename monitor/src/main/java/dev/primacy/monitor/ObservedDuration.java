@@ -9,7 +9,7 @@ import java.time.Duration;
  *
  * <p>Not thread-safe.
  */
-final class ObservedDuration {
+public final class ObservedDuration {
 
   static final Duration MOST_PER_LOOK = Duration.ofMillis(500);
 
@@ -29,8 +29,13 @@ final class ObservedDuration {
       lookedAt = since;
       nanos = 0;
     }
-    nanos += Math.min(now - lookedAt, MOST_PER_LOOK.toNanos());
+    nanos += between(lookedAt, now, MOST_PER_LOOK).toNanos();
     lookedAt = now;
     return Duration.ofNanos(nanos);
+  }
+
+  /** Returns how much of the time between two looks counts as observed. */
+  public static Duration between(long earlierNanos, long laterNanos, Duration most) {
+    return Duration.ofNanos(Math.min(laterNanos - earlierNanos, most.toNanos()));
   }
 }

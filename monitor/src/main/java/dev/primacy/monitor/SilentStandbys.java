@@ -25,8 +25,7 @@ final class SilentStandbys {
 
   /** Takes one look at the walsenders into account. */
   void see(List<Sender> senders, long nowNanos) {
-    Duration step =
-        Duration.ofNanos(Math.min(nowNanos - lookedAt, ObservedDuration.MOST_PER_LOOK.toNanos()));
+    Duration step = ObservedDuration.between(lookedAt, nowNanos, ObservedDuration.MOST_PER_LOOK);
     lookedAt = nowNanos;
     all = senders.stream().map(sender -> new Silence(sender, silence(sender, step))).toList();
   }

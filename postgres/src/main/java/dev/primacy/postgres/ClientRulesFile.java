@@ -6,6 +6,7 @@ import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -13,6 +14,11 @@ import java.util.List;
  * rules before they stay: with an unreadable rule in this file it would not start again.
  */
 public final class ClientRulesFile {
+
+  private static final String BEGIN =
+      "# BEGIN: Primacy writes these rules from this host's file (agent.postgres.hba)";
+  private static final String END =
+      "# END: Primacy keeps the lines below this mark, and above the first one";
 
   private static final String ERRORS =
       "select line_number, error from pg_hba_file_rules where error is not null order by 1";
@@ -25,7 +31,7 @@ public final class ClientRulesFile {
       throws SQLException, IOException {
     Path file = config.hbaFile();
     String before = DurableFiles.read(file).orElse("");
-    String wanted = new HostOwnedFiles(config).clientRules().in(before);
+    String wanted = withRules(new HostOwnedFiles(config).clientRules(), before);
     // A reload may make a refused rule valid: hostssl needs ssl = on.
     String attempt =
         session.one("select pg_conf_load_time()::text", row -> row.getString(1)) + wanted;
@@ -60,5 +66,31 @@ public final class ClientRulesFile {
   /** Returns the rules that the server cannot read. */
   public List<ServerFinding> errors() {
     return errors;
+  }
+
+  /**
+   * Returns the file's content with Primacy's {@code own} rules between two marks. All other lines
+   * belong to the people who added them, and stay as they are.
+   */
+  static String withRules(List<String> own, String present) {
+    List<String> lines = present.lines().toList();
+    int begin = lines.indexOf(BEGIN);
+    int end = lines.indexOf(END);
+    List<String> result = new ArrayList<>();
+    if (begin >= 0 && begin < end) {
+      result.addAll(lines.subList(0, begin));
+      addOwn(own, result);
+      result.addAll(lines.subList(end + 1, lines.size()));
+    } else {
+      addOwn(own, result);
+      lines.stream().filter(line -> !result.contains(line)).forEach(result::add);
+    }
+    return String.join("\n", result) + "\n";
+  }
+
+  private static void addOwn(List<String> own, List<String> lines) {
+    lines.add(BEGIN);
+    lines.addAll(own);
+    lines.add(END);
   }
 }

@@ -50,7 +50,7 @@ public final class HostOwnedFiles {
     String accepted =
         edited.hbaFile().isPresent()
             ? edited.hbaFile().get()
-            : clientRules().in(DurableFiles.read(rules).orElse(""));
+            : ClientRulesFile.withRules(clientRules(), DurableFiles.read(rules).orElse(""));
     DurableFiles.ensure(rules, accepted);
     refreshPassFile();
   }
@@ -160,13 +160,13 @@ public final class HostOwnedFiles {
   }
 
   /** Returns Primacy's part of {@code pg_hba.conf}. */
-  ClientRules clientRules() {
+  List<String> clientRules() {
     String replication = '"' + config.replication().user() + '"';
     List<String> rules = new ArrayList<>();
     rules.add("local all \"" + config.admin().user() + "\" peer");
     rules.add("host replication " + replication + " all scram-sha-256");
     rules.add("host " + EpochMarkerTable.DATABASE + " " + replication + " all scram-sha-256");
     rules.addAll(config.hba());
-    return new ClientRules(rules);
+    return rules;
   }
 }

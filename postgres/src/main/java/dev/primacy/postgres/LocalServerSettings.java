@@ -1,6 +1,7 @@
 package dev.primacy.postgres;
 
 import dev.primacy.core.cluster.Address;
+import dev.primacy.core.cluster.Policy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -87,7 +88,7 @@ public record LocalServerSettings(
             Duration.ofMillis(500),
             Duration.ofSeconds(2),
             Duration.ofMillis(800),
-            Duration.ofSeconds(30),
+            Policy.Times.DEFAULT.patience(),
             Duration.ofMinutes(2),
             Duration.ofDays(30));
   }

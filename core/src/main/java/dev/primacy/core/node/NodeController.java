@@ -9,6 +9,7 @@ import static dev.primacy.core.safeguard.Safeguard.WAIT_FOR_DATA_DIRECTORY;
 import dev.primacy.core.cluster.Epoch;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.RecoveryGeneration;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Promote;
@@ -46,7 +47,7 @@ public final class NodeController {
    * How long the agent waits for a data directory that is missing or was exchanged, before it acts
    * on it.
    */
-  public static final Duration DATA_PATIENCE = Duration.ofSeconds(30);
+  public static final Duration DATA_PATIENCE = Policy.Times.DEFAULT.patience();
 
   private static final ObservedServer DATA_MISSED =
       new Unusable(

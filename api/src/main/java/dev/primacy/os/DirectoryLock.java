@@ -1,4 +1,4 @@
-package dev.primacy.consensus;
+package dev.primacy.os;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -6,16 +6,13 @@ import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * A lock that gives one process the exclusive use of a directory. The operating system releases it
  * when the process ends.
- *
- * <p>It is taken before anything is read or repaired. The lock that Ratis takes comes too late for
- * that.
  */
-final class DirectoryLock {
+public final class DirectoryLock {
 
   private final FileChannel channel;
 
@@ -23,16 +20,15 @@ final class DirectoryLock {
     this.channel = channel;
   }
 
-  /** Returns null if the directory is locked already. */
-  static @Nullable DirectoryLock tryTake(Path directory) throws IOException {
+  /** Returns the lock; empty if the directory is locked already. */
+  public static Optional<DirectoryLock> tryTake(Path lockFile) throws IOException {
     FileChannel channel =
-        FileChannel.open(
-            directory.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     if (isTaken(channel)) {
-      return new DirectoryLock(channel);
+      return Optional.of(new DirectoryLock(channel));
     }
     channel.close();
-    return null;
+    return Optional.empty();
   }
 
   private static boolean isTaken(FileChannel channel) throws IOException {
@@ -44,7 +40,7 @@ final class DirectoryLock {
     }
   }
 
-  void release() throws IOException {
+  public void release() throws IOException {
     channel.close();
   }
 }
