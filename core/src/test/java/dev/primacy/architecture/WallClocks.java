@@ -10,8 +10,7 @@ import java.util.List;
 
 /**
  * The rule that time of day decides nothing: a clock that an operator or NTP may set is read in
- * classes named {@code WallClock} alone, which stamp what people read. Everything timed takes a
- * monotonic clock.
+ * {@code WallClock} alone, which stamps what people read. Everything timed takes a monotonic clock.
  */
 public final class WallClocks {
 

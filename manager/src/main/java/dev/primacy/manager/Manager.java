@@ -13,6 +13,7 @@ import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.monitor.Prober;
+import dev.primacy.os.WallClock;
 import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
@@ -58,7 +59,7 @@ public final class Manager implements AutoCloseable {
       throws IOException {
     this.peers = peers;
     peers.follow(member);
-    Clock audit = WallClock.forAudit();
+    Clock audit = WallClock.clock();
     Metrics metrics = Metrics.ofManager(settings.id().name());
     log = new InstrumentedReplicatedLog<>(member.log(), metrics);
     topology =

@@ -20,6 +20,7 @@ import dev.primacy.core.cluster.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.decision.ClusterView;
 import dev.primacy.manager.ControlLoop.Snapshot;
+import dev.primacy.os.WallClock;
 import io.grpc.StatusRuntimeException;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -117,7 +118,7 @@ final class ReplicatedClusters {
 
   /** Writes a change to the log, and waits until it is applied. */
   Applied<Outcome> commit(Change change) {
-    Entry entry = new Entry(change, WallClock.forAudit().millis());
+    Entry entry = new Entry(change, WallClock.millis());
     // A manager stops at an entry that it does not know, so new kinds wait until all are upgraded.
     if (new ClusterStateMachine().levelOf(entry) > log.state().featureLevel()) {
       ping.get().forEach(ReplicatedClusters::requireUpgraded);

@@ -4,6 +4,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.OrderRecord;
+import dev.primacy.os.WallClock;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -75,7 +76,7 @@ final class RequestAudit implements ServerInterceptor {
       String caller = CallerCheck.caller().map(Object::toString).orElse("somebody");
       record
           .setBy(caller + " at " + CallerCheck.host(call))
-          .setAtMillis(WallClock.forAudit().millis())
+          .setAtMillis(WallClock.millis())
           .setAnswer(UNKNOWN + "the manager failed before it answered");
     }
 

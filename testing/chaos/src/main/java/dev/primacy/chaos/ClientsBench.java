@@ -4,6 +4,7 @@ import dev.primacy.client.PrimacyDataSource;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.localcluster.LocalCluster;
+import dev.primacy.os.WallClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;

@@ -5,6 +5,7 @@ import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
 import dev.primacy.core.cluster.Address;
+import dev.primacy.os.WallClock;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.Attributes;
 import io.grpc.ChannelCredentials;

@@ -6,6 +6,7 @@ import dev.primacy.core.cluster.NodeId;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.WallClock;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
