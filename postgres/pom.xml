@@ -27,7 +27,7 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
-      <!-- Only for files and child processes, in dev.primacy.os. -->
+      <!-- Files and child processes, and the messages that only operators read. -->
       <groupId>dev.primacy</groupId>
       <artifactId>primacy-api</artifactId>
       <version>${project.version}</version>

@@ -42,8 +42,7 @@ final class ActivityResponder {
     try {
       ActivityFound.Builder answer = ActivityFound.newBuilder().setQuestion(question.getQuestion());
       switch (inspector.get()) {
-        case ActivityInspector.Result.Found(var found) ->
-            answer.setFound(dev.primacy.wire.ServerActivityMapper.write(found));
+        case ActivityInspector.Result.Found(var found) -> answer.setFound(found);
         case ActivityInspector.Result.Failed(var reason) ->
             LOG.warn("cannot check the server for what a switchover would interrupt: {}", reason);
       }

@@ -8,6 +8,7 @@ import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.KeptRecord;
 import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.api.v1.ReportsReceived;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.TellRecord;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.NodeSettings;
@@ -364,8 +365,10 @@ public final class Agent implements AutoCloseable {
   private void publish(AgentReport made) {
     AgentReport report = made.with(nodeSettings); // a reload may have changed the tags
 
-    last = Optional.of(new AgentGauges.Told(report, System.nanoTime()));
-    AgentMessage message = AgentMessage.newBuilder().setReport(ReportMapper.write(report)).build();
+    ServerDetails details = server.details();
+    last = Optional.of(new AgentGauges.Told(report, details, System.nanoTime()));
+    AgentMessage message =
+        AgentMessage.newBuilder().setReport(ReportMapper.write(report, details)).build();
     answer(link -> link.report(message));
   }
 }

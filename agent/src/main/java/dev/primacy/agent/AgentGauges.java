@@ -1,5 +1,6 @@
 package dev.primacy.agent;
 
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalFacts;
@@ -20,11 +21,10 @@ final class AgentGauges implements Consumer<GaugeReadings> {
    *
    * @param at when it was made, in nanoseconds of the monotonic clock
    */
-  record Told(AgentReport report, long at) {}
+  record Told(AgentReport report, ServerDetails details, long at) {}
 
   private static final double NANOS = 1e9;
   private static final double MILLIS = 1000;
-  private static final long KILOBYTE = 1024;
 
   private final Supplier<Optional<Told>> last;
   private final Supplier<Optional<InstrumentedLocalServer.Running>> running;
@@ -59,13 +59,13 @@ final class AgentGauges implements Consumer<GaugeReadings> {
     page.set(AgentMetric.EPOCH, told.report().promised().number());
     LocalFacts facts = told.report().facts();
     page.set(AgentMetric.SERVER_STATE, true, AgentPages.word(facts.server()));
-    page.set(AgentMetric.TROUBLE, facts.trouble().or(facts::exemptions).isPresent());
-    facts
-        .copying()
-        .ifPresent(c -> {
-          page.set(AgentMetric.COPIED, c.doneKilobytes() * KILOBYTE);
-          page.set(AgentMetric.COPY_SIZE, c.totalKilobytes() * KILOBYTE);
-        });
+    ServerDetails details = told.details();
+    page.set(
+        AgentMetric.TROUBLE, facts.trouble().isPresent() || details.hasSynchronousCommitResets());
+    if (details.hasCopying()) {
+      page.set(AgentMetric.COPIED, details.getCopying().getDoneBytes());
+      page.set(AgentMetric.COPY_SIZE, details.getCopying().getTotalBytes());
+    }
     tell(page, facts.server());
   }
 

@@ -1,7 +1,8 @@
 package dev.primacy.replication;
 
-import dev.primacy.core.node.ServerFinding;
-import dev.primacy.core.node.ServerFinding.Kind;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CHANGED_BACK;
+
+import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.os.Deadline;
 import java.time.Duration;
 import java.util.List;
@@ -27,7 +28,13 @@ final class ChangedBack {
    * @param byHand the value that somebody had set
    */
   void add(String name, String needed, String byHand) {
-    ServerFinding finding = new ServerFinding(Kind.CHANGED_BACK, name, needed, byHand, "");
+    ServerFinding finding =
+        ServerFinding.newBuilder()
+            .setKind(SERVER_FINDING_KIND_CHANGED_BACK)
+            .setName(name)
+            .setValue(needed)
+            .setOther(byHand)
+            .build();
     LOG.warn("{} was changed to '{}' by hand; changed back to '{}'", name, byHand, needed);
     entries.put(name, new Entry(finding, Deadline.in(SHOWN)));
   }

@@ -1,6 +1,6 @@
 package dev.primacy.replication;
 
-import dev.primacy.core.node.LocalFacts.Copying;
+import dev.primacy.api.v1.Copying;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -17,7 +17,10 @@ final class CopyProgress {
     Matcher progress = LINE.matcher(line);
     return progress.matches()
         ? Optional.of(
-            new Copying(Long.parseLong(progress.group(1)), Long.parseLong(progress.group(2))))
+            Copying.newBuilder()
+                .setDoneBytes(Long.parseLong(progress.group(1)) * 1024)
+                .setTotalBytes(Long.parseLong(progress.group(2)) * 1024)
+                .build())
         : Optional.empty();
   }
 }

@@ -1,6 +1,6 @@
 package dev.primacy.replication;
 
-import dev.primacy.core.node.LocalFacts.Copying;
+import dev.primacy.api.v1.Copying;
 import dev.primacy.postgres.EffectOutcome;
 import java.io.IOException;
 import java.nio.file.FileStore;
@@ -66,7 +66,7 @@ final class CopySpace {
       Optional<Copying> progress = CopyProgress.parse(line);
       if (progress.isPresent() && shortage.isEmpty()) {
         Copying copy = progress.get();
-        shortage = shortage((copy.totalKilobytes() - copy.doneKilobytes()) * 1024);
+        shortage = shortage(copy.getTotalBytes() - copy.getDoneBytes());
       }
       return shortage.isPresent();
     } catch (IOException e) {

@@ -1,9 +1,10 @@
 package dev.primacy.replication;
 
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CONNECTIONS_TAKEN;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_HOST_FILE_REFUSED;
+
+import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.ServerFinding;
-import dev.primacy.core.node.ServerFinding.Kind;
-import dev.primacy.core.node.ServerSettings;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.ClientRulesFile;
 import dev.primacy.postgres.ConfigurationFiles;
@@ -20,11 +21,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Applies changes of this host's configuration file to the running server, by reloads and never by
- * a restart, and finds the settings that still differ.
+ * a restart, and collects the findings for operators, such as settings that still differ.
  */
 final class HostSettingsWatch {
 
@@ -32,14 +35,21 @@ final class HostSettingsWatch {
   // By then each process has loaded the changed files.
   private static final Duration AFTER_RELOAD = Duration.ofMillis(300);
 
+  // PostgreSQL 15 does not know reserved_connections.
+  private static final String TAKEN_CONNECTIONS =
+      """
+      select used, most from (
+        select count(*) as used, current_setting('max_connections')::int as most
+        from pg_stat_activity where backend_type = 'client backend') s
+      where used >= most - current_setting('superuser_reserved_connections')::int
+        - coalesce(current_setting('reserved_connections', true)::int, 0)
+      """;
+
   private final LocalInstance instance;
   private final ChangedBack changedBack;
   private final ClientRulesFile rules = new ClientRulesFile();
-  private ServerSettings known = ServerSettings.UNKNOWN;
-  private List<ServerFinding> slots = List.of();
-  private List<ServerFinding> connections = List.of();
-  private List<ServerFinding> otherStarters = List.of();
-  private List<ServerFinding> obstacles = List.of();
+  private SortedMap<String, Long> limits = new TreeMap<>();
+  private List<ServerFinding> reviewed = List.of();
   private long knownOf;
   private @Nullable LocalServerSettings loaded;
   private Deadline next = Deadline.in(Duration.ZERO);
@@ -60,44 +70,75 @@ final class HostSettingsWatch {
     refused = problem;
   }
 
-  /** Brings the running server up to date from time to time, and adds what is known of it. */
-  LocalFacts keep(LocalFacts facts) throws SQLException, IOException {
+  /** Brings the running server up to date from time to time, and reviews it. */
+  void keep(LocalFacts facts) throws SQLException, IOException {
     LocalServerSettings wanted = instance.config();
     if (next.hasPassed() || !wanted.equals(loaded) || knownOf != facts.incarnation()) {
       next = Deadline.in(INTERVAL);
       if (load(wanted)) {
         next = Deadline.in(AFTER_RELOAD);
       }
-      known = SettingsReview.read(instance.session(), new HostOwnedFiles(wanted));
-      slots = UnreadSlot.review(instance.session(), instance.directory().wal());
-      connections = TakenConnections.review(instance.session());
-      otherStarters = DebianCluster.review(wanted.dataDir());
-      obstacles = ConfigurationFiles.obstacles(wanted);
+      review(wanted);
       loaded = wanted;
       knownOf = facts.incarnation();
     }
-    return withKnown(facts);
   }
 
-  /** Adds what the last review has found, if the server still is the same. */
-  LocalFacts withKnown(LocalFacts facts) {
-    if (knownOf != facts.incarnation() || knownOf == 0) {
-      return facts;
-    }
-    List<ServerFinding> findings = new ArrayList<>(known.findings());
+  private void review(LocalServerSettings wanted) throws SQLException, IOException {
+    SuperuserSession session = instance.session();
+    SettingsReview settings = SettingsReview.read(session, new HostOwnedFiles(wanted));
+    limits = settings.limits();
+    List<ServerFinding> findings = new ArrayList<>(settings.findings());
+    List<ServerFinding> obstacles = ConfigurationFiles.obstacles(wanted);
     for (ServerFinding obstacle : obstacles) {
-      findings.removeIf(other -> other.name().equals(obstacle.name())); // it may advise a restart
+      // Another finding about that setting may advise a restart.
+      findings.removeIf(other -> other.getName().equals(obstacle.getName()));
     }
     findings.addAll(obstacles);
     findings.addAll(rules.errors());
+    findings.addAll(UnreadSlot.review(session, instance.directory().wal()));
+    findings.addAll(takenConnections(session));
+    findings.addAll(DebianCluster.review(wanted.dataDir()));
+    reviewed = findings;
+  }
+
+  /** Finds that PostgreSQL refuses new clients, because others use all of its connections. */
+  private static List<ServerFinding> takenConnections(SuperuserSession session)
+      throws SQLException {
+    return session.query(
+        TAKEN_CONNECTIONS,
+        row ->
+            ServerFinding.newBuilder()
+                .setKind(SERVER_FINDING_KIND_CONNECTIONS_TAKEN)
+                .setName("max_connections")
+                .setValue(row.getString(1))
+                .setOther(row.getString(2))
+                .build());
+  }
+
+  /** Whether the server still is the one that was last reviewed. */
+  private boolean isReviewed(LocalFacts facts) {
+    return knownOf != 0 && knownOf == facts.incarnation();
+  }
+
+  LocalFacts withLimits(LocalFacts facts) {
+    return isReviewed(facts) ? facts.withLimits(limits) : facts;
+  }
+
+  List<ServerFinding> findings(LocalFacts facts) {
+    if (!isReviewed(facts)) {
+      return List.of();
+    }
+    List<ServerFinding> findings = new ArrayList<>(reviewed);
     findings.addAll(changedBack.findings());
-    findings.addAll(slots);
-    findings.addAll(connections);
-    findings.addAll(otherStarters);
     refused
-        .map(problem -> new ServerFinding(Kind.HOST_FILE_REFUSED, "", "", "", problem))
+        .map(problem ->
+            ServerFinding.newBuilder()
+                .setKind(SERVER_FINDING_KIND_HOST_FILE_REFUSED)
+                .setCause(problem)
+                .build())
         .ifPresent(findings::add);
-    return facts.with(new ServerSettings(findings, known.limits()));
+    return findings;
   }
 
   /** Writes the host's files, and loads them if one has changed. Returns whether one has. */

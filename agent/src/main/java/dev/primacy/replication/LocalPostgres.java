@@ -1,5 +1,7 @@
 package dev.primacy.replication;
 
+import dev.primacy.api.v1.Copying;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.node.LocalEffect;
@@ -16,7 +18,6 @@ import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.LocalEffect.StopCleanly;
 import dev.primacy.core.node.LocalEffect.WriteMarker;
 import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.LocalFacts.Copying;
 import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.node.LongRunningEffects;
 import dev.primacy.core.node.ObservedServer;
@@ -76,6 +77,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private Optional<HangingShutdown> shutdown = Optional.empty();
   private volatile long askedToStop; // an incarnation
   private volatile Optional<Copying> copying = Optional.empty();
+  private volatile ServerDetails details = ServerDetails.getDefaultInstance();
   private volatile Optional<String> trouble = Optional.empty();
 
   /**
@@ -128,14 +130,25 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     turn.lock();
     try {
       instance.beginLook(turn.isEffectWaiting());
-      LocalFacts facts = rebuilding.tell(look.now(copying, trouble));
-      return turn.isEffectWaiting() || facts.token().isEmpty()
-          ? hostSettings.withKnown(facts)
-          : withShutdown(kept(facts));
+      Optional<String> failure = trouble;
+      LocalFacts seen = look.now();
+      LocalFacts facts = rebuilding.tell(failure.map(seen::withTrouble).orElse(seen));
+      if (!turn.isEffectWaiting() && facts.token().isPresent()) {
+        facts = withShutdown(kept(facts));
+      }
+      ServerDetails.Builder found = look.details().toBuilder();
+      copying.ifPresent(found::setCopying);
+      details = found.addAllFindings(hostSettings.findings(facts)).build();
+      return hostSettings.withLimits(facts);
     } finally {
       instance.endLook();
       turn.unlock();
     }
+  }
+
+  /** Returns what the last look has found only for operators. May be called from any thread. */
+  public ServerDetails details() {
+    return details;
   }
 
   /**
@@ -146,7 +159,6 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     try {
       log.keepOn();
       Optional<String> found = Optional.empty();
-      LocalFacts known = hostSettings.withKnown(facts);
       switch (facts.server()) {
         case ObservedServer.Down _ -> settings.keepDown();
         case ObservedServer.Standby _ when closedEnd().isPresent() -> {}
@@ -158,7 +170,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
           ipAddress.keepOn();
           splitRecord.keepOn(standby);
           found = login.keepOn(standby.upstream());
-          known = hostSettings.keep(facts);
+          hostSettings.keep(facts);
         }
         case ObservedServer.Primary primary -> {
           cloneSlots.keepOn(primary.flushed());
@@ -168,13 +180,13 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
             DurabilityRuleLoading.end(instance.session(), stale.pid());
           }
           found = catalog.keepOn(notes.life());
-          known = hostSettings.keep(facts);
+          hostSettings.keep(facts);
         }
         case ObservedServer.Unresponsive _ -> {}
         case ObservedServer.Absent _ -> stopVoidServer();
         case ObservedServer.Unusable _ -> {}
       }
-      return known.trouble().isPresent() ? known : found.map(known::withTrouble).orElse(known);
+      return facts.trouble().isPresent() ? facts : found.map(facts::withTrouble).orElse(facts);
     } catch (IOException | SQLException e) {
       return facts.withTrouble(
           "cannot restore the PostgreSQL settings that Primacy needs: " + e.getMessage());

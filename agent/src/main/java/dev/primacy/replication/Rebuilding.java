@@ -1,11 +1,11 @@
 package dev.primacy.replication;
 
+import dev.primacy.api.v1.Copying;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.LocalFacts.Copying;
 import dev.primacy.fencing.Stopping;
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.os.Deadline;

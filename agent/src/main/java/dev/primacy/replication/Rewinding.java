@@ -1,8 +1,8 @@
 package dev.primacy.replication;
 
+import dev.primacy.api.v1.Copying;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.Lsn;
-import dev.primacy.core.node.LocalFacts.Copying;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;

@@ -1,6 +1,6 @@
 package dev.primacy.replication;
 
-import dev.primacy.core.node.ServerFinding;
+import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.fencing.Detaching;
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.os.Deadline;

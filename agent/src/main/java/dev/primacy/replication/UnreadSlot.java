@@ -1,7 +1,8 @@
 package dev.primacy.replication;
 
-import dev.primacy.core.node.ServerFinding;
-import dev.primacy.core.node.ServerFinding.Kind;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREAD_SLOT;
+
+import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.postgres.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,7 +42,12 @@ record UnreadSlot(String name, long bytes) {
     for (UnreadSlot slot :
         session.query(SQL, row -> new UnreadSlot(row.getString(1), row.getLong(2)))) {
       if (!slot.name().startsWith(CloneSlots.PREFIX)) {
-        findings.add(new ServerFinding(Kind.UNREAD_SLOT, slot.name(), "" + slot.bytes(), "", ""));
+        findings.add(
+            ServerFinding.newBuilder()
+                .setKind(SERVER_FINDING_KIND_UNREAD_SLOT)
+                .setName(slot.name())
+                .setValue("" + slot.bytes())
+                .build());
       } else if (slot.bytes() > Files.getFileStore(wal).getUsableSpace()) {
         CloneSlots.abandon(session, slot.name());
       }

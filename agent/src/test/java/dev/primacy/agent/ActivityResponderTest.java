@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.QueryActivity;
-import dev.primacy.core.node.ServerActivity;
+import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.monitor.ActivityInspector;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -30,7 +30,8 @@ final class ActivityResponderTest {
   @Test
   void theAnswerCarriesTheQuestion() throws InterruptedException {
     new ActivityResponder(
-            () -> new ActivityInspector.Result.Found(ServerActivity.QUIET), answers::add)
+            () -> new ActivityInspector.Result.Found(ServerActivity.getDefaultInstance()),
+            answers::add)
         .take(question(7));
     ActivityFound answer = next();
     assertThat(answer.getQuestion()).isEqualTo(7);
@@ -51,7 +52,7 @@ final class ActivityResponderTest {
         new ActivityResponder(
             () -> {
               awaitQuietly(hung);
-              return new ActivityInspector.Result.Found(ServerActivity.QUIET);
+              return new ActivityInspector.Result.Found(ServerActivity.getDefaultInstance());
             },
             answers::add);
     for (int i = 1; i <= 5; i++) {

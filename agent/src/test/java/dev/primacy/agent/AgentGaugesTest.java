@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.primacy.api.v1.Hello;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
@@ -33,6 +34,7 @@ final class AgentGaugesTest {
 
   private static final String NODE = "cluster=\"orders\",node=\"a\"";
 
+  private final ServerDetails.Builder details = ServerDetails.newBuilder();
   private final Metrics metrics = Metrics.ofAgent("orders", "a");
 
   @Test
@@ -57,17 +59,8 @@ final class AgentGaugesTest {
 
   @Test
   void aCopyUnderWayTellsHowFarItHasCome() throws Exception {
-    LocalFacts none = facts(new ObservedServer.Absent());
-    LocalFacts copying =
-        new LocalFacts(
-            none.systemId(),
-            none.token(),
-            none.incarnation(),
-            none.fsync(),
-            none.server(),
-            Optional.of(new LocalFacts.Copying(3, 10)),
-            Optional.of("Rewind: no checksums"));
-    Page page = page(copying);
+    details.getCopyingBuilder().setDoneBytes(3 * 1024).setTotalBytes(10 * 1024);
+    Page page = page(facts(new ObservedServer.Absent()).withTrouble("Rewind: no checksums"));
     assertThat(page.value("primacy_agent_copied_bytes", NODE)).isEqualTo(3 * 1024);
     assertThat(page.value("primacy_agent_copy_size_bytes", NODE)).isEqualTo(10 * 1024);
     assertThat(page.value("primacy_agent_trouble", NODE)).isEqualTo(1);
@@ -120,7 +113,7 @@ final class AgentGaugesTest {
                 redial)) {
       metrics.gauges(
           new AgentGauges(
-              () -> Optional.of(new AgentGauges.Told(report, now)),
+              () -> Optional.of(new AgentGauges.Told(report, details.build(), now)),
               () -> Optional.of(new InstrumentedLocalServer.Running("clone", now)),
               () -> true,
               () -> List.of(link)));

@@ -2,8 +2,8 @@ package dev.primacy.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.node.ServerActivity;
-import dev.primacy.core.node.ServerInventory;
+import dev.primacy.api.v1.ServerActivity;
+import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.monitor.ActivityInspector;
 import dev.primacy.monitor.InventoryScan;
 import dev.primacy.os.Deadline;
@@ -40,12 +40,12 @@ class ActivityInspectorIT {
   }
 
   private static ServerActivity inspect(TestServer server) {
-    return inspect(server, ServerActivity.LONG_TRANSACTION);
+    return inspect(server, ActivityInspector.LONG_TRANSACTION);
   }
 
   private static ServerActivity inspect(TestServer server, Duration longAs) {
     return switch (new ActivityInspector(server.config, longAs).inspect()) {
-      case ActivityInspector.Result.Found(var found) -> found.with(ServerInventory.EMPTY);
+      case ActivityInspector.Result.Found(var found) -> found.toBuilder().clearInventory().build();
       case ActivityInspector.Result.Failed(var reason) -> throw new AssertionError(reason);
     };
   }
@@ -53,13 +53,13 @@ class ActivityInspectorIT {
   @Test
   void aQuietServerIsQuiet() {
     ServerActivity found = inspect(a);
-    assertThat(found.collations()).as("all sort by code points").isEmpty();
-    assertThat(found).isEqualTo(ServerActivity.QUIET);
+    assertThat(found.getCollationsMap()).as("all sort by code points").isEmpty();
+    assertThat(found).isEqualTo(ServerActivity.getDefaultInstance());
   }
 
   @Test
   void standbysAreInspectedToo() throws IOException {
-    assertThat(inspect(cluster.standby("b", a, 11))).isEqualTo(ServerActivity.QUIET);
+    assertThat(inspect(cluster.standby("b", a, 11))).isEqualTo(ServerActivity.getDefaultInstance());
   }
 
   @Test
@@ -91,11 +91,11 @@ class ActivityInspectorIT {
       session.execute("begin; insert into public.t values (1); prepare transaction 'one'");
     }
     a.sql("select pg_switch_wal()");
-    TestCluster.await().until(() -> inspect(a).archiverFails());
+    TestCluster.await().until(() -> inspect(a).getArchiverFails());
     ServerActivity found = inspect(a);
-    assertThat(found.unarchived()).isPositive();
-    assertThat(found.prepared()).isEqualTo(1);
-    assertThat(found.replicationSlots()).containsExactly("backup", "cdc");
+    assertThat(found.getUnarchived()).isPositive();
+    assertThat(found.getPreparedTransactions()).isEqualTo(1);
+    assertThat(found.getReplicationSlotsList()).containsExactly("backup", "cdc");
   }
 
   private void startAsPrimary() throws Exception {
@@ -131,7 +131,7 @@ class ActivityInspectorIT {
             .with(Map.of("PGPASSFILE", a.config.passFile().toString()))
             .start(cluster.root().resolve("log"));
     try {
-      TestCluster.await().until(() -> inspect(a).backups() == 1);
+      TestCluster.await().until(() -> inspect(a).getBackups() == 1);
     } finally {
       backup.destroyForcibly();
     }
@@ -142,12 +142,12 @@ class ActivityInspectorIT {
     try (SuperuserSession session = a.session()) {
       session.execute("set application_name = 'report'");
       session.execute("begin");
-      assertThat(inspect(a).longTransactions()).isZero();
+      assertThat(inspect(a).getLongTransactions()).isZero();
       ServerActivity found = inspect(a, Duration.ZERO);
-      assertThat(found.longTransactions()).isEqualTo(1);
-      assertThat(found.oldestTransaction()).isPositive();
+      assertThat(found.getLongTransactions()).isEqualTo(1);
+      assertThat(found.getOldestTransactionMillis()).isPositive();
     }
-    assertThat(inspect(a, Duration.ZERO).longTransactions()).isZero();
+    assertThat(inspect(a, Duration.ZERO).getLongTransactions()).isZero();
   }
 
   /** Both servers share one host, so the catalogs are made to name what it lacks. */
@@ -171,8 +171,8 @@ class ActivityInspectorIT {
       TestServer b = cluster.standby("b", a, 11);
       session.execute("begin; lock table public.cart");
 
-      assertThat(inventory(a).unlogged()).containsExactly(odd + ".public.cart (8 kB)");
-      assertThat(inventory(b).missing())
+      assertThat(inventory(a).getUnloggedList()).containsExactly(odd + ".public.cart (8 kB)");
+      assertThat(inventory(b).getMissingList())
           .satisfiesExactly(
               library -> assertThat(library).isEqualTo("the library $libdir/gone"),
               collation -> assertThat(collation).contains("collation", "o'dd?"),
@@ -183,6 +183,6 @@ class ActivityInspectorIT {
 
   private static ServerInventory inventory(TestServer server) {
     return TestCluster.await()
-        .until(() -> InventoryScan.of(server.config), ServerInventory::complete);
+        .until(() -> InventoryScan.of(server.config), found -> !found.getIncomplete());
   }
 }

@@ -1,12 +1,19 @@
 package dev.primacy.replication;
 
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CONNECTIONS_TAKEN;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_OVERRIDDEN;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_PREVENTS_START;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_RAISED_TO_START;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREADABLE_RULE;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREADABLE_SETTING;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
-import dev.primacy.core.node.ServerFinding;
-import dev.primacy.core.node.ServerFinding.Kind;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.SuperuserSession;
 import java.io.IOException;
@@ -66,31 +73,31 @@ class HostSettingsIT {
   @Test
   void whatNeedsARestartIsToldUntilThen() throws Exception {
     primary.local.reconfigure(with(primary, Map.of("shared_buffers", "17MB")));
-    ServerFinding pending = await(primary, Kind.RESTART_PENDING);
-    assertThat(pending.name()).isEqualTo("shared_buffers");
-    assertThat(pending.value()).isEqualTo("16MB");
-    assertThat(pending.other()).isEqualTo("17MB");
+    ServerFinding pending = await(primary, SERVER_FINDING_KIND_RESTART_PENDING);
+    assertThat(pending.getName()).isEqualTo("shared_buffers");
+    assertThat(pending.getValue()).isEqualTo("16MB");
+    assertThat(pending.getOther()).isEqualTo("17MB");
     primary.does(new Stop());
     primary.does(new StartDetached());
-    TestCluster.await().until(() -> primary.facts().settings().limits().size() == 5);
-    assertThat(find(primary, Kind.RESTART_PENDING)).isEmpty();
+    TestCluster.await().until(() -> primary.facts().limits().size() == 5);
+    assertThat(find(primary, SERVER_FINDING_KIND_RESTART_PENDING)).isEmpty();
     assertThat(primary.sql("show shared_buffers")).isEqualTo("17MB");
   }
 
   @Test
   void thatClientsUseAllConnectionsIsToldUntilTheyLeave() throws Exception {
-    assertThat(find(primary, Kind.CONNECTIONS_TAKEN)).isEmpty();
+    assertThat(find(primary, SERVER_FINDING_KIND_CONNECTIONS_TAKEN)).isEmpty();
     List<SuperuserSession> clients = new ArrayList<>();
     try {
       while (Integer.parseInt(primary.sql(CLIENTS)) <= 37) { // one of them asks
         clients.add(primary.session());
         clients.getLast().execute("select 1");
       }
-      assertThat(await(primary, Kind.CONNECTIONS_TAKEN).other()).isEqualTo("40");
+      assertThat(await(primary, SERVER_FINDING_KIND_CONNECTIONS_TAKEN).getOther()).isEqualTo("40");
     } finally {
       clients.forEach(SuperuserSession::close);
     }
-    TestCluster.await().until(() -> find(primary, Kind.CONNECTIONS_TAKEN).isEmpty());
+    TestCluster.await().until(() -> find(primary, SERVER_FINDING_KIND_CONNECTIONS_TAKEN).isEmpty());
   }
 
   @Test
@@ -109,9 +116,9 @@ class HostSettingsIT {
     String before = Files.readString(primary.config.hbaFile());
     String broken = "host all all 10.1.0.0/99 scram-sha-256";
     primary.local.reconfigure(primary.config.with(primary.config.parameters(), List.of(broken)));
-    ServerFinding refused = await(primary, Kind.UNREADABLE_RULE);
-    assertThat(refused.other()).isEqualTo(broken);
-    assertThat(refused.cause()).contains("invalid");
+    ServerFinding refused = await(primary, SERVER_FINDING_KIND_UNREADABLE_RULE);
+    assertThat(refused.getOther()).isEqualTo(broken);
+    assertThat(refused.getCause()).contains("invalid");
     assertThat(Files.readString(primary.config.hbaFile()))
         .doesNotContain(broken)
         .contains(before.lines().filter(l -> l.startsWith("host replication")).toList());
@@ -122,18 +129,26 @@ class HostSettingsIT {
     primary.local.reconfigure(with(primary, Map.of("work_mem", "64MB")));
     awaitSetting(primary, "work_mem", "64MB");
     execute(primary, "alter system set work_mem = '1GB'");
-    ServerFinding overridden = await(primary, Kind.OVERRIDDEN);
+    ServerFinding overridden = await(primary, SERVER_FINDING_KIND_OVERRIDDEN);
     assertThat(overridden)
-        .isEqualTo(new ServerFinding(Kind.OVERRIDDEN, "work_mem", "1GB", "64MB", "ALTER SYSTEM"));
+        .isEqualTo(
+            ServerFinding.newBuilder()
+                .setKind(SERVER_FINDING_KIND_OVERRIDDEN)
+                .setName("work_mem")
+                .setValue("1GB")
+                .setOther("64MB")
+                .setCause("ALTER SYSTEM")
+                .build());
     execute(primary, "alter system reset work_mem");
-    TestCluster.await().until(() -> find(primary, Kind.OVERRIDDEN).isEmpty());
+    TestCluster.await().until(() -> find(primary, SERVER_FINDING_KIND_OVERRIDDEN).isEmpty());
   }
 
   @Test
   void aLineThatWouldTakeTheServerFromItsAgentStaysAndIsReported() throws Exception {
     execute(primary, "alter system set port = 1");
     primary.restartAgent();
-    assertThat(await(primary, Kind.PREVENTS_START).cause()).contains("postgresql.auto.conf:");
+    assertThat(await(primary, SERVER_FINDING_KIND_PREVENTS_START).getCause())
+        .contains("postgresql.auto.conf:");
     assertThat(primary.config.directory().autoConf().value("port")).hasValue("1");
   }
 
@@ -170,8 +185,9 @@ class HostSettingsIT {
     primary.does(new Stop());
     primary.does(new StartDetached());
     execute(primary, "alter system reset recovery_target_action");
-    assertThat(await(primary, Kind.RESTART_PENDING).name()).isEqualTo("recovery_target_action");
-    assertThat(find(primary, Kind.UNREADABLE_SETTING)).isEmpty();
+    assertThat(await(primary, SERVER_FINDING_KIND_RESTART_PENDING).getName())
+        .isEqualTo("recovery_target_action");
+    assertThat(find(primary, SERVER_FINDING_KIND_UNREADABLE_SETTING)).isEmpty();
   }
 
   @Test
@@ -182,7 +198,7 @@ class HostSettingsIT {
             with(primary, Map.of("ssl", "on")).parameters(),
             List.of("hostssl all all 10.1.0.0/16 scram-sha-256")));
     TestCluster.await().until(() -> look(primary).sql(RULES).equals("10.1.0.0"));
-    assertThat(find(primary, Kind.UNREADABLE_RULE)).isEmpty();
+    assertThat(find(primary, SERVER_FINDING_KIND_UNREADABLE_RULE)).isEmpty();
   }
 
   @Test
@@ -198,8 +214,8 @@ class HostSettingsIT {
   @Test
   void aLineThatPostgresCannotReadIsTold() throws Exception {
     primary.parameter("wrok_mem", "64MB");
-    ServerFinding unreadable = await(primary, Kind.UNREADABLE_SETTING);
-    assertThat(unreadable.cause()).contains("postgresql.conf:", "unrecognized");
+    ServerFinding unreadable = await(primary, SERVER_FINDING_KIND_UNREADABLE_SETTING);
+    assertThat(unreadable.getCause()).contains("postgresql.conf:", "unrecognized");
   }
 
   @Test
@@ -252,9 +268,9 @@ class HostSettingsIT {
     // The server has to be started twice, which may take longer than one attempt.
     TestCluster.await().until(() -> primary.local.perform(new StartDetached()));
     assertThat(primary.sql("show max_connections")).isEqualTo("80");
-    ServerFinding raised = await(primary, Kind.RAISED_TO_START);
-    assertThat(raised.name()).isEqualTo("max_connections");
-    assertThat(raised.other()).isEqualTo("40");
+    ServerFinding raised = await(primary, SERVER_FINDING_KIND_RAISED_TO_START);
+    assertThat(raised.getName()).isEqualTo("max_connections");
+    assertThat(raised.getOther()).isEqualTo("40");
   }
 
   @Test
@@ -293,11 +309,11 @@ class HostSettingsIT {
     TestCluster.await().until(() -> look(server).sql("show " + name).equals(value));
   }
 
-  private static Optional<ServerFinding> find(TestServer server, Kind kind) {
-    return server.facts().settings().findings().stream().filter(f -> f.kind() == kind).findFirst();
+  private static Optional<ServerFinding> find(TestServer server, ServerFindingKind kind) {
+    return server.details().getFindingsList().stream().filter(f -> f.getKind() == kind).findFirst();
   }
 
-  private static ServerFinding await(TestServer server, Kind kind) {
+  private static ServerFinding await(TestServer server, ServerFindingKind kind) {
     TestCluster.await().until(() -> find(server, kind).isPresent());
     return find(server, kind).orElseThrow();
   }

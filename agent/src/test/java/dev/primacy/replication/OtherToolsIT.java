@@ -1,13 +1,14 @@
 package dev.primacy.replication;
 
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREAD_SLOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.node.ContractWorld.Hold;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.LocalEffect.Stop;
-import dev.primacy.core.node.ServerFinding;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.EffectOutcome;
@@ -192,9 +193,9 @@ class OtherToolsIT {
   }
 
   private List<String> unreadSlots() {
-    return b.facts().settings().findings().stream()
-        .filter(f -> f.kind() == ServerFinding.Kind.UNREAD_SLOT)
-        .map(ServerFinding::name)
+    return b.details().getFindingsList().stream()
+        .filter(f -> f.getKind() == SERVER_FINDING_KIND_UNREAD_SLOT)
+        .map(ServerFinding::getName)
         .toList();
   }
 }

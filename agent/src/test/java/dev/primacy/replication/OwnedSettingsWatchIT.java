@@ -63,16 +63,16 @@ class OwnedSettingsWatchIT {
   void rolesAndDatabasesWhoseCommitsWaitForNoStandbyAreTold() throws Exception {
     TestServer standby = cluster.standby("b", primary, 11);
     primary.does(new LoadRule(4, DurabilityRule.any(1, List.of(standby.admission(11)))));
-    assertThat(primary.facts().exemptions()).isEmpty();
+    assertThat(primary.details().getSynchronousCommitResets()).isEmpty();
     execute("create role billing");
     execute("alter role billing set synchronous_commit = local");
     execute("alter database postgres set synchronous_commit = off");
-    assertThat(primary.facts().exemptions().orElseThrow())
+    assertThat(primary.details().getSynchronousCommitResets())
         .contains("alter role billing reset synchronous_commit")
         .contains("alter database postgres reset synchronous_commit");
     execute("alter role billing set synchronous_commit = on");
     execute("alter database postgres reset synchronous_commit");
-    assertThat(primary.facts().exemptions()).isEmpty();
+    assertThat(primary.details().getSynchronousCommitResets()).isEmpty();
   }
 
   @Test

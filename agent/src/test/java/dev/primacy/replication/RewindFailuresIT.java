@@ -99,12 +99,11 @@ class RewindFailuresIT extends RejoinFixture {
     String script = "\"$REAL\" \"$@\" || exit; until [ -e " + enough + " ]; do sleep 0.02; done";
     a.restartAgent(parted.withRewind(script));
     Thread rewind = Thread.ofVirtual().start(() -> a.does(new Rewind(b.address(), 41)));
-    TestCluster.await()
-        .until(() -> a.facts().copying().filter(c -> c.doneKilobytes() > 0).isPresent());
+    TestCluster.await().until(() -> a.details().getCopying().getDoneBytes() > 0);
     assertThat(a.facts().server()).isEqualTo(new ObservedServer.Absent());
     Files.createFile(enough);
     rewind.join();
-    assertThat(a.facts().copying()).isEmpty();
+    assertThat(a.details().hasCopying()).isFalse();
     parted.follows();
   }
 

@@ -2,6 +2,7 @@ package dev.primacy.replication;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.TestPorts;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.NodeId;
@@ -116,6 +117,11 @@ final class TestServer implements AutoCloseable {
 
   void print(String what, long beganNanos) {
     System.out.printf("  %-14s %s %7.1f ms%n", what, node, (System.nanoTime() - beganNanos) / 1e6);
+  }
+
+  ServerDetails details() {
+    LocalFacts _ = local.look();
+    return local.details();
   }
 
   LocalFacts facts() {

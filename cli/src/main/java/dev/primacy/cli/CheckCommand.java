@@ -124,10 +124,10 @@ final class CheckCommand implements Callable<Integer> {
     for (ClusterStatus.Builder each : rest.getClustersBuilderList()) {
       for (NodeStatus.Builder node : each.getNodesBuilderList()) {
         var others =
-            node.getSettingsList().stream()
+            node.getDetails().getFindingsList().stream()
                 .filter(f -> f.getKind() != ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING)
                 .toList();
-        node.clearSettings().addAllSettings(others);
+        node.getDetailsBuilder().clearFindings().addAllFindings(others);
       }
     }
     return rest.build();

@@ -2,8 +2,8 @@ package dev.primacy.consensus;
 
 import dev.primacy.consensus.KnownLeader.Held;
 import dev.primacy.consensus.LeaderSuccession.Survivor;
-import dev.primacy.raft.v1.Question;
-import dev.primacy.raft.v1.Testimony;
+import dev.primacy.raft.v1.LeaderCheckRequest;
+import dev.primacy.raft.v1.LeaderCheckResponse;
 import dev.primacy.tls.TlsFiles;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -49,7 +49,7 @@ final class LeaderCrashCheckClient implements AutoCloseable {
     boolean all = rounds++ % ROUNDS_PER_QUESTION == 0;
     for (Member member : members) {
       if (all || channel(member).getState(false) != ConnectivityState.READY) {
-        var _ = ask(member, Question.newBuilder().setAsker(asker).build());
+        var _ = ask(member, LeaderCheckRequest.newBuilder().setAsker(asker).build());
       }
     }
   }
@@ -59,8 +59,8 @@ final class LeaderCrashCheckClient implements AutoCloseable {
    * deadline.
    */
   List<Survivor> whoFindGone(String asker, Held held, Collection<Member> members) {
-    Question question =
-        Question.newBuilder()
+    LeaderCheckRequest question =
+        LeaderCheckRequest.newBuilder()
             .setAsker(asker)
             .setLeader(held.leader().peerId())
             .setTerm(held.term())
@@ -76,7 +76,7 @@ final class LeaderCrashCheckClient implements AutoCloseable {
     return asked.stream().map(CompletableFuture::join).flatMap(Optional::stream).toList();
   }
 
-  private CompletableFuture<Testimony> ask(Member member, Question question) {
+  private CompletableFuture<LeaderCheckResponse> ask(Member member, LeaderCheckRequest question) {
     ManagedChannel channel = channel(member);
     channel.resetConnectBackoff();
     Answered answered = new Answered();
@@ -89,7 +89,7 @@ final class LeaderCrashCheckClient implements AutoCloseable {
     return answered.testimony;
   }
 
-  private static Survivor survivor(Member member, Testimony told) {
+  private static Survivor survivor(Member member, LeaderCheckResponse told) {
     return new Survivor(
         member.peerId(), TermIndex.valueOf(told.getLastTerm(), told.getLastIndex()));
   }
@@ -109,12 +109,12 @@ final class LeaderCrashCheckClient implements AutoCloseable {
     channels.values().forEach(ManagedChannel::shutdownNow);
   }
 
-  private static final class Answered implements StreamObserver<Testimony> {
+  private static final class Answered implements StreamObserver<LeaderCheckResponse> {
 
-    private final CompletableFuture<Testimony> testimony = new CompletableFuture<>();
+    private final CompletableFuture<LeaderCheckResponse> testimony = new CompletableFuture<>();
 
     @Override
-    public void onNext(Testimony told) {
+    public void onNext(LeaderCheckResponse told) {
       testimony.complete(told);
     }
 

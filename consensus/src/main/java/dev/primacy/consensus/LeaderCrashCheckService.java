@@ -3,8 +3,8 @@ package dev.primacy.consensus;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
-import dev.primacy.raft.v1.Question;
-import dev.primacy.raft.v1.Testimony;
+import dev.primacy.raft.v1.LeaderCheckRequest;
+import dev.primacy.raft.v1.LeaderCheckResponse;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.function.Function;
@@ -23,19 +23,20 @@ import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
  */
 final class LeaderCrashCheckService {
 
-  static final String SERVICE = "primacy.raft.v1.Witness";
+  static final String SERVICE = "primacy.raft.v1.LeaderCheck";
 
-  static final MethodDescriptor<Question, Testimony> TESTIFY =
-      MethodDescriptor.<Question, Testimony>newBuilder()
+  static final MethodDescriptor<LeaderCheckRequest, LeaderCheckResponse> TESTIFY =
+      MethodDescriptor.<LeaderCheckRequest, LeaderCheckResponse>newBuilder()
           .setType(MethodType.UNARY)
           .setFullMethodName(MethodDescriptor.generateFullMethodName(SERVICE, "Testify"))
-          .setRequestMarshaller(marshaller(Question.parser()))
-          .setResponseMarshaller(marshaller(Testimony.parser()))
+          .setRequestMarshaller(marshaller(LeaderCheckRequest.parser()))
+          .setResponseMarshaller(marshaller(LeaderCheckResponse.parser()))
           .build();
 
   private LeaderCrashCheckService() {}
 
-  static ServerServiceDefinition service(Function<Question, Testimony> testify) {
+  static ServerServiceDefinition service(
+      Function<LeaderCheckRequest, LeaderCheckResponse> testify) {
     return ServerServiceDefinition.builder(SERVICE)
         .addMethod(
             TESTIFY,

@@ -4,8 +4,8 @@ import dev.primacy.consensus.KnownLeader.Held;
 import dev.primacy.consensus.LeaderSuccession.Agreed;
 import dev.primacy.consensus.LeaderSuccession.NotAgreed;
 import dev.primacy.consensus.LeaderSuccession.Survivor;
-import dev.primacy.raft.v1.Question;
-import dev.primacy.raft.v1.Testimony;
+import dev.primacy.raft.v1.LeaderCheckRequest;
+import dev.primacy.raft.v1.LeaderCheckResponse;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -131,8 +131,8 @@ final class LeaderCrashDetector extends ServerTransportFilter implements AutoClo
   }
 
   /** Answers another member's question whether the leader is gone. */
-  Testimony testify(Question question) {
-    Testimony.Builder testimony = Testimony.newBuilder();
+  LeaderCheckResponse testify(LeaderCheckRequest question) {
+    LeaderCheckResponse.Builder testimony = LeaderCheckResponse.newBuilder();
     attempt(() -> {
       Optional<Held> held = seat.held().filter(h -> isAbout(question, h));
       if (held.isPresent() && doors.apply(held.get().leader()) == PortProbeResult.SHUT) {
@@ -146,7 +146,7 @@ final class LeaderCrashDetector extends ServerTransportFilter implements AutoClo
     return testimony.build();
   }
 
-  private static boolean isAbout(Question question, Held held) {
+  private static boolean isAbout(LeaderCheckRequest question, Held held) {
     return held.leader().peerId().equals(question.getLeader()) && held.term() == question.getTerm();
   }
 

@@ -1,6 +1,6 @@
 package dev.primacy.consensus;
 
-import dev.primacy.raft.v1.Question;
+import dev.primacy.raft.v1.LeaderCheckRequest;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -96,7 +96,7 @@ final class Partition {
           case InstallSnapshotRequestProto m -> peer(m.getServerRequest());
           case StartLeaderElectionRequestProto m -> peer(m.getServerRequest());
           case ReadIndexRequestProto m -> peer(m.getServerRequest());
-          case Question m -> m.getAsker();
+          case LeaderCheckRequest m -> m.getAsker();
           default -> throw new IllegalStateException("who sent " + message.getClass() + "?");
         };
     return peer.substring(0, peer.lastIndexOf('.'));

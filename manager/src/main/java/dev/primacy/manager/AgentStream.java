@@ -120,7 +120,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
       born = report.get().memory().born();
       measureInterval();
       latest = report;
-      streams.reported(this, from, report.get());
+      streams.reported(this, from, report.get(), message.getDetails());
       sayHeard(from, report.get());
     }
   }

@@ -11,6 +11,7 @@ import dev.primacy.api.v1.PeerProbed;
 import dev.primacy.api.v1.ProbePeer;
 import dev.primacy.api.v1.ReportsReceived;
 import dev.primacy.api.v1.RestartServer;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.TellRecord;
 import dev.primacy.api.v1.Welcome;
 import dev.primacy.consensus.LogStatus;
@@ -36,7 +37,9 @@ import dev.primacy.wire.ValueMapper;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -90,6 +93,8 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
                   .build());
   // Guarded by this; the newest stream of a node is the last of its list.
   private final SortedMap<Key, List<AgentStream>> streams = new TreeMap<>();
+  // Guarded by this. Like the last report, they outlast the stream that brought them.
+  private final Map<ClusterId, Map<NodeId, ServerDetails>> details = new HashMap<>();
   private final AgentsOfLostClusters lost = new AgentsOfLostClusters();
 
   /**
@@ -283,13 +288,31 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   }
 
   /** Takes a report, or rejects the agent that sent it. */
-  void reported(AgentStream stream, Key key, AgentReport report) {
+  void reported(AgentStream stream, Key key, AgentReport report, ServerDetails found) {
     Optional<ClusterState> state = states.apply(key.cluster());
     if (state.isEmpty()) {
       reportedOfUnknown(stream, key, report);
     } else if (accepts(stream, key, report, state.get())) {
+      keep(key, found, state.get());
       inbox.post(key.cluster(), new ControllerInput.Reported(report));
     }
+  }
+
+  /** Keeps a node's details, and drops those of removed nodes and deleted clusters. */
+  private synchronized void keep(Key key, ServerDetails found, ClusterState state) {
+    if (!details.containsKey(key.cluster())) {
+      details.keySet().removeIf(cluster -> states.apply(cluster).isEmpty());
+    }
+    Map<NodeId, ServerDetails> nodes = details.computeIfAbsent(key.cluster(), _ -> new HashMap<>());
+    nodes.keySet().retainAll(state.nodes().ids());
+    nodes.put(key.node(), found);
+  }
+
+  /**
+   * Returns what a cluster's agents last reported only for operators. The controller never sees it.
+   */
+  synchronized Map<NodeId, ServerDetails> details(ClusterId cluster) {
+    return Map.copyOf(details.getOrDefault(cluster, Map.of()));
   }
 
   /**

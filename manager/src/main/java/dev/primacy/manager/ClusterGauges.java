@@ -18,11 +18,13 @@ import static dev.primacy.metrics.ManagerMetric.CLUSTER_SYNC_STANDBYS_STREAMING;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_VERDICT;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_WAITING;
 
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.Epoch;
 import dev.primacy.core.cluster.LoggedDurabilityRule;
+import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.OperationRecord;
 import dev.primacy.core.cluster.Reign;
 import dev.primacy.core.cluster.Verdict;
@@ -32,6 +34,8 @@ import dev.primacy.core.decision.StalledCommits;
 import dev.primacy.manager.ControlLoop.Snapshot;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.WriteGapEstimate;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -43,7 +47,7 @@ final class ClusterGauges {
 
   private ClusterGauges() {}
 
-  static void tell(GaugeReadings page, Snapshot snapshot) {
+  static void tell(GaugeReadings page, Snapshot snapshot, Map<NodeId, ServerDetails> details) {
     ClusterView view = snapshot.view();
     ClusterState state = view.state();
     String cluster = state.id().name();
@@ -69,8 +73,9 @@ final class ClusterGauges {
     Optional<FailoverReadiness> readiness = FailoverReadiness.of(view);
     readiness.ifPresent(ready -> page.set(CLUSTER_FAILOVER_POSSIBLE, ready.possible(), cluster));
     readiness
-        .flatMap(FailoverReadiness::gap)
-        .map(gap -> gap.unknown() ? Double.POSITIVE_INFINITY : gap.time().toMillis() / MILLIS)
+        .flatMap(FailoverReadiness::takeover)
+        .flatMap(new WriteGapEstimate(view, details)::of)
+        .map(gap -> gap.getUnknown() ? Double.POSITIVE_INFINITY : gap.getMillis() / MILLIS)
         .ifPresent(seconds -> page.set(CLUSTER_EXPECTED_WRITE_GAP, seconds, cluster));
     page.set(CLUSTER_FAILOVERS_LEFT, Math.max(0, state.failoversLeft()), cluster);
     page.set(CLUSTER_POLICY_REQUIRED, state.policy().required(), cluster);

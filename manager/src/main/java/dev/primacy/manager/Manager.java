@@ -99,7 +99,7 @@ public final class Manager implements AutoCloseable {
     history = new AuditQueue(request -> router.call(AuditServiceGrpc.getRecordMethod(), request));
     server = serve(settings, services);
     metrics.gauges(
-        new ManagerGauges(log::status, loop::snapshots, Manager::now)
+        new ManagerGauges(log::status, loop::snapshots, agents::details, Manager::now)
             .andThen(page -> page.set(ManagerMetric.SUBSCRIBERS, topology.subscribers()))
             .andThen(poolers::tellGauges)
             .andThen(page -> tellCertificate(page, settings)));

@@ -1,14 +1,18 @@
 package dev.primacy.manager;
 
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.ClusterId;
+import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.manager.ControlLoop.Snapshot;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.wire.ApiEnums;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -23,14 +27,17 @@ final class ManagerGauges implements Consumer<GaugeReadings> {
 
   private final Supplier<LogStatus> log;
   private final Supplier<SortedMap<ClusterId, Snapshot>> snapshots;
+  private final Function<ClusterId, Map<NodeId, ServerDetails>> details;
   private final Supplier<MonoTime> now;
 
   ManagerGauges(
       Supplier<LogStatus> log,
       Supplier<SortedMap<ClusterId, Snapshot>> snapshots,
+      Function<ClusterId, Map<NodeId, ServerDetails>> details,
       Supplier<MonoTime> now) {
     this.log = log;
     this.snapshots = snapshots;
+    this.details = details;
     this.now = now;
   }
 
@@ -42,8 +49,9 @@ final class ManagerGauges implements Consumer<GaugeReadings> {
     for (Snapshot snapshot : snapshots.get().values()) {
       NodeGauges.tellHeard(page, snapshot.view(), now.get());
       if (leads) {
-        ClusterGauges.tell(page, snapshot);
-        NodeGauges.tell(page, snapshot.view());
+        Map<NodeId, ServerDetails> found = details.apply(snapshot.view().state().id());
+        ClusterGauges.tell(page, snapshot, found);
+        NodeGauges.tell(page, snapshot.view(), found);
       }
     }
   }

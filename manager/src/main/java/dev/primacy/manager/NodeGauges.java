@@ -1,5 +1,7 @@
 package dev.primacy.manager;
 
+import dev.primacy.api.v1.LagTimes;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Reign;
 import dev.primacy.core.decision.ClusterView;
@@ -8,7 +10,9 @@ import dev.primacy.core.observation.NodeObservations;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.ManagerMetric;
+import dev.primacy.wire.NodeStatusMapper;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 
 /** Sets the metrics of the nodes of one cluster. */
@@ -38,7 +42,7 @@ final class NodeGauges {
   }
 
   /** Sets the state of each node as the leader judges it. */
-  static void tell(GaugeReadings page, ClusterView view) {
+  static void tell(GaugeReadings page, ClusterView view, Map<NodeId, ServerDetails> details) {
     String cluster = view.state().id().name();
     Optional<Reign> reign = view.state().confirmed().map(_ -> view.state().reigns().getLast());
     view.state()
@@ -58,21 +62,33 @@ final class NodeGauges {
               reign.filter(r -> ClusterGauges.activeRule(r).names(id)).isPresent();
           page.set(ManagerMetric.NODE_SYNC_STANDBY, acknowledges, cluster, name);
           page.set(ManagerMetric.NODE_REBUILD, node.rebuild().isPresent(), cluster, name);
-          shown.lag().ifPresent(lag -> tellLag(page, lag, cluster, name));
+          shown
+              .lag()
+              .ifPresent(lag ->
+                  tellLag(page, lag, NodeStatusMapper.lagTimes(view, lag, details), cluster, name));
         });
   }
 
   private static void tellLag(
-      GaugeReadings page, DisplayedNode.Lag lag, String cluster, String node) {
-    tellLag(page, lag.write(), cluster, node, "write");
-    tellLag(page, lag.flush(), cluster, node, "flush");
-    tellLag(page, lag.replay(), cluster, node, "replay");
-  }
-
-  private static void tellLag(GaugeReadings page, DisplayedNode.Behind behind, String... labels) {
-    page.set(ManagerMetric.NODE_LAG_BYTES, behind.bytes(), labels);
-    behind
-        .millis()
-        .ifPresent(millis -> page.set(ManagerMetric.NODE_LAG_SECONDS, millis / MILLIS, labels));
+      GaugeReadings page, DisplayedNode.Lag lag, LagTimes times, String cluster, String node) {
+    page.set(ManagerMetric.NODE_LAG_BYTES, lag.write(), cluster, node, "write");
+    if (times.hasWriteMillis()) {
+      page.set(
+          ManagerMetric.NODE_LAG_SECONDS, times.getWriteMillis() / MILLIS, cluster, node, "write");
+    }
+    page.set(ManagerMetric.NODE_LAG_BYTES, lag.flush(), cluster, node, "flush");
+    if (times.hasFlushMillis()) {
+      page.set(
+          ManagerMetric.NODE_LAG_SECONDS, times.getFlushMillis() / MILLIS, cluster, node, "flush");
+    }
+    page.set(ManagerMetric.NODE_LAG_BYTES, lag.replay(), cluster, node, "replay");
+    if (times.hasReplayMillis()) {
+      page.set(
+          ManagerMetric.NODE_LAG_SECONDS,
+          times.getReplayMillis() / MILLIS,
+          cluster,
+          node,
+          "replay");
+    }
   }
 }

@@ -3,9 +3,9 @@ package dev.primacy.manager;
 import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.api.v1.QueryActivity;
+import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.node.ServerActivity;
 import java.util.List;
 import java.util.Optional;
 
@@ -39,8 +39,6 @@ final class PendingActivityQueries {
     questions.answered(
         from,
         inspected.getQuestion(),
-        inspected.hasFound()
-            ? Optional.of(dev.primacy.wire.ServerActivityMapper.read(inspected.getFound()))
-            : Optional.empty());
+        inspected.hasFound() ? Optional.of(inspected.getFound()) : Optional.empty());
   }
 }

@@ -56,7 +56,8 @@ record RequestRoutes(
 
   private void addForClusters(RequestRouter router) {
     var switchover =
-        new SwitchoverHandler(clusters, agents.inspections()::of, agents::ask, poolers::warnings);
+        new SwitchoverHandler(
+            clusters, agents.inspections()::of, agents::details, agents::ask, poolers::warnings);
     var handover = new HandoverHandler(request -> router.call(getSwitchoverMethod(), request));
     router.add(getStatusMethod(), queries::status);
     router.add(getExplainMethod(), queries::explain);

@@ -14,9 +14,8 @@ import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.OperationRecord;
 import dev.primacy.core.decision.ClusterView;
-import dev.primacy.core.decision.FailoverWarnings;
-import dev.primacy.core.decision.SwitchoverWarning.Inspected;
 import dev.primacy.manager.ControlLoop.Snapshot;
+import dev.primacy.manager.PreflightWarnings.Inspected;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.ClusterStatusMapper;
 import dev.primacy.wire.NodeStatusMapper;
@@ -56,7 +55,8 @@ record StatusQueries(
         cluster.isEmpty() ? clusters.snapshots().values() : List.of(clusters.snapshot(cluster))) {
       ClusterId id = snapshot.view().state().id();
       response.addClusters(
-          ClusterStatusMapper.of(snapshot.view(), snapshot.waiting()).toBuilder()
+          ClusterStatusMapper.of(snapshot.view(), snapshot.waiting(), agents.details(id))
+              .toBuilder()
               .addAllPoolers(poolers.status(id)));
       response.addAllCertificates(agents.certificates(id));
     }
@@ -81,7 +81,7 @@ record StatusQueries(
   }
 
   private List<PreflightWarning> warnings(ClusterView view) {
-    List<NodeId> nodes = FailoverWarnings.toInspect(view);
+    List<NodeId> nodes = PreflightWarnings.toInspect(view);
     if (nodes.isEmpty()) {
       return List.of();
     }
@@ -90,9 +90,7 @@ record StatusQueries(
         IntStream.range(0, nodes.size())
             .mapToObj(i -> new Inspected(nodes.get(i), found.get(i)))
             .toList();
-    return FailoverWarnings.of(view, all.getFirst(), all.subList(1, all.size())).stream()
-        .map(SwitchoverHandler::warning)
-        .toList();
+    return PreflightWarnings.ofFailover(view, all.getFirst(), all.subList(1, all.size()));
   }
 
   ExplainResponse explain(ExplainRequest request) {
@@ -141,8 +139,8 @@ record StatusQueries(
     return lost;
   }
 
-  private static Optional<NodeProblem> nodeProblem(ClusterView view, NodeId id) {
-    return NodeStatusMapper.problem(view, id)
+  private Optional<NodeProblem> nodeProblem(ClusterView view, NodeId id) {
+    return NodeStatusMapper.problem(view, id, agents.details(view.state().id()))
         .map(words -> NodeProblem.newBuilder().setNode(id.name()).setProblem(words).build());
   }
 

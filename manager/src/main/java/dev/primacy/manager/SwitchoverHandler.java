@@ -2,6 +2,9 @@ package dev.primacy.manager;
 
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.PreflightWarning;
+import dev.primacy.api.v1.PreflightWarningKind;
+import dev.primacy.api.v1.ServerActivity;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
@@ -13,15 +16,14 @@ import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.Switchover;
 import dev.primacy.core.decision.ClusterView;
+import dev.primacy.core.decision.ExpectedTakeover;
 import dev.primacy.core.decision.SwitchoverPreflight;
-import dev.primacy.core.decision.SwitchoverWarning;
-import dev.primacy.core.decision.SwitchoverWarning.Inspected;
-import dev.primacy.core.decision.WriteGap;
-import dev.primacy.core.node.ServerActivity;
+import dev.primacy.manager.PreflightWarnings.Inspected;
 import dev.primacy.wire.ApiEnums;
-import dev.primacy.wire.ReplayMapper;
+import dev.primacy.wire.WriteGapEstimate;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -31,9 +33,9 @@ import java.util.function.Function;
  */
 final class SwitchoverHandler {
 
-  private static final SwitchoverWarning NOBODY_LEFT =
-      new SwitchoverWarning(
-          SwitchoverWarning.Kind.WRITES_AT_RISK,
+  private static final PreflightWarning NOBODY_LEFT =
+      PreflightWarnings.warning(
+          PreflightWarningKind.PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
           "writes would not continue, because too few other nodes run with acknowledge: true");
 
   /**
@@ -46,16 +48,19 @@ final class SwitchoverHandler {
 
   private final ReplicatedClusters clusters;
   private final Inquiry inquiry;
+  private final Function<ClusterId, Map<NodeId, ServerDetails>> details;
   private final ConnectionTrials trials;
   private final Function<ClusterId, List<PreflightWarning>> poolerWarnings;
 
   SwitchoverHandler(
       ReplicatedClusters clusters,
       Inquiry inquiry,
+      Function<ClusterId, Map<NodeId, ServerDetails>> details,
       ConnectionTrials.Agents agents,
       Function<ClusterId, List<PreflightWarning>> poolerWarnings) {
     this.clusters = clusters;
     this.inquiry = inquiry;
+    this.details = details;
     this.trials = new ConnectionTrials(clusters, agents);
     this.poolerWarnings = poolerWarnings;
   }
@@ -88,9 +93,9 @@ final class SwitchoverHandler {
       SwitchoverResponse.Builder plan =
           answer(from, to, findings, 0).addAllWarnings(warnings(cluster, from, to));
       if (clear) {
-        WriteGap.ofSwitchover(view, to)
-            .map(ReplayMapper::write)
-            .ifPresentOrElse(plan::setWriteGap, () -> plan.addWarnings(warning(NOBODY_LEFT)));
+        new WriteGapEstimate(view, details.apply(cluster))
+            .of(ExpectedTakeover.ofSwitchover(view, to))
+            .ifPresentOrElse(plan::setWriteGap, () -> plan.addWarnings(NOBODY_LEFT));
       }
       return plan.addAllWarnings(poolerWarnings.apply(cluster)).build();
     }
@@ -164,17 +169,7 @@ final class SwitchoverHandler {
    */
   private List<PreflightWarning> warnings(ClusterId cluster, NodeId from, NodeId to) {
     List<Optional<ServerActivity>> found = inquiry.of(cluster, List.of(from, to));
-    return SwitchoverWarning.of(
-            new Inspected(from, found.getFirst()), new Inspected(to, found.getLast()))
-        .stream()
-        .map(SwitchoverHandler::warning)
-        .toList();
-  }
-
-  static PreflightWarning warning(SwitchoverWarning warning) {
-    return PreflightWarning.newBuilder()
-        .setKind(ApiEnums.WARNING.write(warning.kind()))
-        .setFound(warning.found())
-        .build();
+    return PreflightWarnings.ofSwitchover(
+        new Inspected(from, found.getFirst()), new Inspected(to, found.getLast()));
   }
 }

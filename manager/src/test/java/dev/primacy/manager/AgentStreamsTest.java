@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
@@ -19,7 +20,6 @@ import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.Order;
 import dev.primacy.core.node.OrderStamp;
-import dev.primacy.core.node.ServerActivity;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
 import dev.primacy.tls.CertificateHolder;
@@ -139,7 +139,7 @@ final class AgentStreamsTest {
     assertThat(next()).isInstanceOf(ControllerInput.Connection.class);
     assertThat(streams.inspections().of(state.id(), List.of(new NodeId("a"), new NodeId("b"))))
         .as("the agent of a has no stream here")
-        .containsExactly(Optional.empty(), Optional.of(ServerActivity.QUIET));
+        .containsExactly(Optional.empty(), Optional.of(ServerActivity.getDefaultInstance()));
   }
 
   @Test

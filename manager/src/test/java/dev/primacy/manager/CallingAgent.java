@@ -8,6 +8,8 @@ import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.KeptRecord;
 import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.api.v1.QueryActivity;
+import dev.primacy.api.v1.ServerActivity;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.TellRecord;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.NodeId;
@@ -17,7 +19,6 @@ import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.Incarnation;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.RecordCopy;
-import dev.primacy.core.node.ServerActivity;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.wire.ReportMapper;
 import io.grpc.ChannelCredentials;
@@ -97,7 +98,10 @@ final class CallingAgent {
             memory,
             facts,
             new MonoTime(0));
-    requests.onNext(AgentMessage.newBuilder().setReport(ReportMapper.write(report)).build());
+    requests.onNext(
+        AgentMessage.newBuilder()
+            .setReport(ReportMapper.write(report, ServerDetails.getDefaultInstance()))
+            .build());
   }
 
   private void answer(TellRecord question) {
@@ -117,7 +121,7 @@ final class CallingAgent {
             .setInspected(
                 ActivityFound.newBuilder()
                     .setQuestion(question.getQuestion())
-                    .setFound(dev.primacy.wire.ServerActivityMapper.write(ServerActivity.QUIET)))
+                    .setFound(ServerActivity.getDefaultInstance()))
             .build());
   }
 

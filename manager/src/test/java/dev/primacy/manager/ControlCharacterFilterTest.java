@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.AgentReport;
 import dev.primacy.api.v1.LocalFacts;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFinding;
-import dev.primacy.api.v1.ServerSettings;
 import dev.primacy.api.v1.SwitchoverRequest;
 import org.junit.jupiter.api.Test;
 
@@ -32,14 +32,13 @@ class ControlCharacterFilterTest {
   }
 
   private static AgentMessage report(String text) {
-    ServerSettings settings =
-        ServerSettings.newBuilder()
+    ServerDetails details =
+        ServerDetails.newBuilder()
             .addFindings(ServerFinding.newBuilder().setName("port").setCause(text))
-            .putLimits(text, 7)
             .build();
-    LocalFacts facts = LocalFacts.newBuilder().setTrouble(text).setSettings(settings).build();
+    LocalFacts facts = LocalFacts.newBuilder().setTrouble(text).putLimits(text, 7).build();
     return AgentMessage.newBuilder()
-        .setReport(AgentReport.newBuilder().setNode("n1").setFacts(facts))
+        .setReport(AgentReport.newBuilder().setNode("n1").setFacts(facts).setDetails(details))
         .build();
   }
 

@@ -3,11 +3,14 @@ package dev.primacy.manager;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.v1.LagTimes;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.LogStatus.Role;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.Verdict;
@@ -18,7 +21,9 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.manager.ControlLoop.Snapshot;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -28,6 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 final class ManagerGaugesTest {
 
+  private final Map<NodeId, ServerDetails> details = new HashMap<>();
   private final ClusterBuilder cluster =
       aCluster().withPrimary("a").withStandby("b").withStandby("c");
 
@@ -145,9 +151,8 @@ final class ManagerGaugesTest {
   @Test
   void lagInTimeIsWhatPostgresqlMeasured() {
     String b = cluster.grant("b").applicationName();
-    ObservedServer.Lag lag =
-        new ObservedServer.Lag(Optional.of(2L), Optional.of(5L), Optional.empty());
-    cluster.primary(p -> p.lag(b, lag));
+    LagTimes lag = LagTimes.newBuilder().setWriteMillis(2).setFlushMillis(5).build();
+    details.put(new NodeId("a"), ServerDetails.newBuilder().putStandbyLags(b, lag).build());
     Page page = page(Role.LEADER);
     assertThat(page.value("primacy_node_lag_seconds", of("b") + ",stage=\"write\""))
         .isEqualTo(0.002);
@@ -185,11 +190,11 @@ final class ManagerGaugesTest {
     return page(role, cluster);
   }
 
-  private static Page page(Role role, ClusterBuilder given) {
+  private Page page(Role role, ClusterBuilder given) {
     return page(role, new Snapshot(given.view(), Optional.empty()));
   }
 
-  private static Page page(Role role, Snapshot snapshot) {
+  private Page page(Role role, Snapshot snapshot) {
     TreeMap<ClusterId, Snapshot> snapshots = new TreeMap<>();
     snapshots.put(snapshot.view().state().id(), snapshot);
     LogStatus.Member peer =
@@ -203,7 +208,8 @@ final class ManagerGaugesTest {
             OptionalLong.of(250));
     LogStatus status = new LogStatus(role, 7, Optional.empty(), 41, 40, List.of(peer), -1, true);
     Metrics metrics = Metrics.ofManager("m1");
-    metrics.gauges(new ManagerGauges(() -> status, () -> snapshots, () -> ViewBuilder.NOW));
+    metrics.gauges(
+        new ManagerGauges(() -> status, () -> snapshots, _ -> details, () -> ViewBuilder.NOW));
     return Page.read(metrics.page());
   }
 }

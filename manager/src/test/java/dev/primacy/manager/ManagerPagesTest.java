@@ -14,6 +14,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
@@ -30,7 +31,8 @@ final class ManagerPagesTest {
   @BeforeEach
   void serve() throws Exception {
     metrics.gauges(
-        new ManagerGauges(log::status, TreeMap::new, () -> new MonoTime(System.nanoTime())));
+        new ManagerGauges(
+            log::status, TreeMap::new, _ -> Map.of(), () -> new MonoTime(System.nanoTime())));
     http = ManagerPages.serve(new Address("127.0.0.1", 0), Optional.empty(), log::status, metrics);
   }
 

@@ -4,14 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.ManagerMessage;
+import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.node.ServerActivity;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /** Tests that only the agent that was asked can answer. */
@@ -20,15 +18,14 @@ final class PendingActivityQueriesTest {
   private static final ClusterId ORDERS = new ClusterId("orders");
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");
-  private static final ServerActivity BACKUP =
-      new ServerActivity(0, false, 0, Duration.ZERO, 0, 1, new TreeMap<>(), new TreeSet<>());
+  private static final ServerActivity BACKUP = ServerActivity.newBuilder().setBackups(1).build();
 
   private PendingActivityQueries inspections = new PendingActivityQueries((_, _) -> {});
 
   private void answer(NodeId by, ManagerMessage question, Optional<ServerActivity> found) {
     ActivityFound.Builder answer =
         ActivityFound.newBuilder().setQuestion(question.getInspect().getQuestion());
-    found.map(dev.primacy.wire.ServerActivityMapper::write).ifPresent(answer::setFound);
+    found.ifPresent(answer::setFound);
     inspections.answered(new AgentStreams.Key(ORDERS, by), answer.build());
   }
 
@@ -39,16 +36,16 @@ final class PendingActivityQueriesTest {
             answer(
                 node.node(),
                 question,
-                Optional.of(node.node().equals(A) ? BACKUP : ServerActivity.QUIET)));
+                Optional.of(node.node().equals(A) ? BACKUP : ServerActivity.getDefaultInstance())));
     assertThat(inspections.of(ORDERS, List.of(A, B)))
-        .containsExactly(Optional.of(BACKUP), Optional.of(ServerActivity.QUIET));
+        .containsExactly(Optional.of(BACKUP), Optional.of(ServerActivity.getDefaultInstance()));
   }
 
   @Test
   void nobodyAnswersForAnother() {
     inspections =
         new PendingActivityQueries((_, question) -> {
-          answer(B, question, Optional.of(ServerActivity.QUIET));
+          answer(B, question, Optional.of(ServerActivity.getDefaultInstance()));
           answer(A, question, Optional.of(BACKUP));
         });
     assertThat(inspections.of(ORDERS, List.of(A))).containsExactly(Optional.of(BACKUP));

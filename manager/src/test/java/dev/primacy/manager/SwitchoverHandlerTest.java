@@ -5,32 +5,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.PreflightWarning;
 import dev.primacy.api.v1.PreflightWarningKind;
+import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.given.ClusterBuilder;
-import dev.primacy.core.node.ServerActivity;
 import dev.primacy.core.observation.ProbeResult.Answer;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /** Tests the warnings before a switchover, and that an order does not wait for them. */
 final class SwitchoverHandlerTest {
 
-  private static final ServerActivity BACKUP =
-      new ServerActivity(0, false, 0, Duration.ZERO, 0, 1, new TreeMap<>(), new TreeSet<>());
+  private static final ServerActivity BACKUP = ServerActivity.newBuilder().setBackups(1).build();
 
   private final ClusterBuilder cluster =
       aCluster().withPrimary("a").withStandby("b").withStandby("c");
   private final List<NodeId> asked = new ArrayList<>();
   private List<Optional<ServerActivity>> found =
-      List.of(Optional.of(BACKUP), Optional.of(ServerActivity.QUIET));
+      List.of(Optional.of(BACKUP), Optional.of(ServerActivity.getDefaultInstance()));
 
   private Answer connection = Answer.ANSWERED;
 
@@ -41,6 +38,7 @@ final class SwitchoverHandlerTest {
             asked.addAll(nodes);
             return found;
           },
+          _ -> Map.of(),
           (_, standby, node, _) ->
               cluster.given(v -> v.asked(node.name(), standby.name(), connection)),
           _ -> List.of());

@@ -1,15 +1,13 @@
 package dev.primacy.monitor;
 
-import dev.primacy.core.node.ServerActivity;
+import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.SuperuserSession;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Collection;
-import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Map;
 import java.util.TreeSet;
 
 /**
@@ -19,12 +17,15 @@ import java.util.TreeSet;
  */
 public final class ActivityInspector {
 
+  /** The age from which a transaction counts as long. */
+  public static final Duration LONG_TRANSACTION = Duration.ofMinutes(1);
+
   private static final Duration ANSWER = Duration.ofSeconds(1);
   // Leaves time for the answer to reach the manager that waits for it.
   private static final Duration INVENTORY_WAIT = Duration.ofMillis(800);
   private static final int FIRST_WITH_DATABASE_COLLATIONS = 150000;
 
-  private static final String BURDENS =
+  private static final String COUNTS =
       """
       select
         (select count(*) from pg_ls_archive_statusdir() where name like '%.ready') as unarchived,
@@ -57,7 +58,7 @@ public final class ActivityInspector {
   private final RecentInventory inventory;
 
   public ActivityInspector(LocalServerSettings config) {
-    this(config, ServerActivity.LONG_TRANSACTION);
+    this(config, LONG_TRANSACTION);
   }
 
   /**
@@ -80,50 +81,37 @@ public final class ActivityInspector {
     Deadline due = Deadline.in(INVENTORY_WAIT);
     try (SuperuserSession session = SuperuserSession.open(config, ANSWER)) {
       session.execute("set statement_timeout = " + ANSWER.toMillis());
-      return new Result.Found(inspect(session).with(inventory.by(due)));
+      return new Result.Found(inspect(session).setInventory(inventory.by(due)).build());
     } catch (SQLException e) {
       return new Result.Failed(String.valueOf(e.getMessage()));
     }
   }
 
-  private record Burdens(
-      long unarchived,
-      boolean archiverFails,
-      long transactions,
-      Duration oldest,
-      long prepared,
-      long backups,
-      int version) {}
+  private record Counted(ServerActivity.Builder activity, int version) {}
 
-  private ServerActivity inspect(SuperuserSession session) throws SQLException {
-    Burdens found =
+  private ServerActivity.Builder inspect(SuperuserSession session) throws SQLException {
+    Counted found =
         session.one(
-            BURDENS.replace("${LONG}", String.valueOf(longAs.toSeconds())),
-            row ->
-                new Burdens(
-                    row.getLong("unarchived"),
-                    row.getBoolean("archiver_fails"),
-                    row.getLong("transactions"),
-                    Duration.ofMillis((long) (row.getDouble("oldest") * 1000)),
-                    row.getLong("prepared"),
-                    row.getLong("backups"),
-                    row.getInt("version")));
-    SortedMap<String, String> collations = new TreeMap<>();
+            COUNTS.replace("${LONG}", String.valueOf(longAs.toSeconds())), ActivityInspector::read);
     if (found.version() >= FIRST_WITH_DATABASE_COLLATIONS) {
-      List<String[]> versions =
-          session.query(
-              COLLATIONS, row -> new String[] {row.getString("datname"), row.getString("version")});
-      versions.forEach(v -> collations.put(v[0], v[1]));
+      session
+          .query(COLLATIONS, row -> Map.entry(row.getString("datname"), row.getString("version")))
+          .forEach(each -> found.activity().putCollations(each.getKey(), each.getValue()));
     }
-    Collection<String> slots = session.query(SLOTS, row -> row.getString(1));
-    return new ServerActivity(
-        found.unarchived(),
-        found.archiverFails(),
-        found.transactions(),
-        found.oldest(),
-        found.prepared(),
-        found.backups(),
-        collations,
-        new TreeSet<>(slots));
+    return found
+        .activity()
+        .addAllReplicationSlots(new TreeSet<>(session.query(SLOTS, row -> row.getString(1))));
+  }
+
+  private static Counted read(ResultSet row) throws SQLException {
+    return new Counted(
+        ServerActivity.newBuilder()
+            .setUnarchived(row.getLong("unarchived"))
+            .setArchiverFails(row.getBoolean("archiver_fails"))
+            .setLongTransactions(row.getLong("transactions"))
+            .setOldestTransactionMillis((long) (row.getDouble("oldest") * 1000))
+            .setPreparedTransactions(row.getLong("prepared"))
+            .setBackups(row.getLong("backups")),
+        row.getInt("version"));
   }
 }

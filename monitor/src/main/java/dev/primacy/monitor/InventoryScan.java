@@ -1,6 +1,6 @@
 package dev.primacy.monitor;
 
-import dev.primacy.core.node.ServerInventory;
+import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalServerSettings;
 import dev.primacy.postgres.SuperuserSession;
@@ -111,7 +111,7 @@ public final class InventoryScan {
     try {
       return new InventoryScan(config).run();
     } catch (SQLException e) {
-      return ServerInventory.EMPTY.incomplete();
+      return ServerInventory.newBuilder().setIncomplete(true).build();
     }
   }
 
@@ -137,7 +137,13 @@ public final class InventoryScan {
     libraries.stream()
         .filter(name -> !isInstalled(name, path.name(), path.value()))
         .forEach(name -> missing.add("the library " + name));
-    return new ServerInventory(List.copyOf(missing), largestUnlogged(), settings, rules, complete);
+    return ServerInventory.newBuilder()
+        .addAllMissing(missing)
+        .addAllUnlogged(largestUnlogged())
+        .putAllSettings(settings)
+        .addAllClientRules(rules)
+        .setIncomplete(!complete)
+        .build();
   }
 
   private void visit(String database, String locale) {

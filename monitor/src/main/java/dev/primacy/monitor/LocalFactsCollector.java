@@ -1,15 +1,14 @@
 package dev.primacy.monitor;
 
+import dev.primacy.api.v1.ReplayPace;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.cluster.Epoch;
 import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.cluster.Timeline;
 import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.LocalFacts.Copying;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.ReplayPace;
-import dev.primacy.core.node.ServerSettings;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.postgres.AutoConf;
 import dev.primacy.postgres.Checkpoints;
@@ -29,6 +28,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -61,6 +61,7 @@ public final class LocalFactsCollector implements AutoCloseable {
   private boolean volumeNoted;
   private TwinTimelines twins;
   private ReplayMeter replay = new ReplayMeter();
+  private final ServerDetails.Builder details = ServerDetails.newBuilder();
 
   public LocalFactsCollector(
       LocalInstance instance,
@@ -81,36 +82,24 @@ public final class LocalFactsCollector implements AutoCloseable {
     this.commits = new LocalCommitProbe(instance.config(), committed);
   }
 
-  private record Seen(
-      ObservedServer server, boolean fsync, Optional<String> trouble, Optional<String> exemptions) {
+  private record Seen(ObservedServer server, boolean fsync, Optional<String> trouble) {
     Seen(ObservedServer server) {
-      this(server, false, Optional.empty(), Optional.empty());
+      this(server, false, Optional.empty());
     }
 
     static Seen closed(ObservedServer server, String why) {
-      return new Seen(server, true, Optional.of(why), Optional.empty());
+      return new Seen(server, true, Optional.of(why));
     }
   }
 
-  /**
-   * Returns the current facts. Adds the progress of a copy and the last trouble, which the caller
-   * knows.
-   */
-  public LocalFacts now(Optional<Copying> copying, Optional<String> trouble) {
-    LocalFacts seen = look();
-    return new LocalFacts(
-        seen.systemId(),
-        seen.token(),
-        seen.incarnation(),
-        seen.fsync(),
-        seen.server(),
-        copying,
-        trouble.or(seen::trouble),
-        seen.exemptions(),
-        ServerSettings.UNKNOWN);
+  /** Returns what the last look has found only for operators. */
+  public ServerDetails details() {
+    return details.build();
   }
 
-  private LocalFacts look() {
+  /** Returns the current facts. */
+  public LocalFacts now() {
+    details.clear();
     try {
       Optional<Path> unmounted = noteVolume();
       if (unmounted.isPresent()) {
@@ -160,20 +149,14 @@ public final class LocalFactsCollector implements AutoCloseable {
 
   private static LocalFacts without(ObservedServer server) {
     return new LocalFacts(
-        OptionalLong.empty(),
-        OptionalLong.empty(),
-        0,
-        false,
-        server,
-        Optional.empty(),
-        Optional.empty());
+        OptionalLong.empty(), OptionalLong.empty(), 0, false, server, Optional.empty());
   }
 
   private LocalFacts withData(long systemId) throws IOException {
     StandbyNote note = new StandbyNote(instance.directory());
     Seen seen =
         note.hasDiverged()
-            ? new Seen(new ObservedServer.Absent(), false, Optional.of(DIVERGED), Optional.empty())
+            ? new Seen(new ObservedServer.Absent(), false, Optional.of(DIVERGED))
             : seeServer();
     return new LocalFacts(
         OptionalLong.of(systemId),
@@ -181,10 +164,7 @@ public final class LocalFactsCollector implements AutoCloseable {
         notes.life(),
         seen.fsync(),
         seen.server(),
-        Optional.empty(),
-        seen.trouble(),
-        seen.exemptions(),
-        ServerSettings.UNKNOWN);
+        seen.trouble());
   }
 
   private Seen seeServer() throws IOException {
@@ -212,8 +192,8 @@ public final class LocalFactsCollector implements AutoCloseable {
       ServerState state = instance.state();
       notes.locked(false);
       ObservedServer server = state.inRecovery() ? standby(state) : primary(state);
-      return new Seen(
-          server, state.settings().fsync(), notes.trouble(state), state.settings().exemptions());
+      noteDetails(state, server);
+      return new Seen(server, state.settings().fsync(), notes.trouble(state));
     } catch (SQLException e) {
       if (!running.get().lives()) {
         return seeServer();
@@ -299,16 +279,30 @@ public final class LocalFactsCollector implements AutoCloseable {
         notes.heardMillisAgo(),
         state.replayed(),
         replayedMarker(state.replayed()),
-        upstream.isPresent() && state.parkedAt().isPresent() && !state.streaming(),
-        pace(state, end.get().lsn()));
+        upstream.isPresent() && state.parkedAt().isPresent() && !state.streaming());
+  }
+
+  private void noteDetails(ServerState state, ObservedServer server) {
+    state.settings().exemptions().ifPresent(details::setSynchronousCommitResets);
+    if (server instanceof ObservedServer.Standby standby) {
+      details.setReplayPace(pace(state, standby.end().lsn()));
+    } else {
+      // If a standby has left an old connection behind, the one that has got furthest counts.
+      state.walsenders().stream()
+          .sorted(Comparator.comparing(sender -> sender.row().written()))
+          .forEach(sender -> details.putStandbyLags(sender.row().applicationName(), sender.lag()));
+    }
   }
 
   private ReplayPace pace(ServerState state, Lsn end) {
-    MonoTime now = new MonoTime(System.nanoTime());
-    return new ReplayPace(
-        replay.see(now, end, state.replayed(), state.heldUp().isPresent()),
-        Duration.ofMillis(state.settings().applyDelayMillis()),
-        state.heldUp().equals(Optional.of(ReplayBlockReason.PAUSED)));
+    ReplayPace.Builder pace =
+        ReplayPace.newBuilder()
+            .setDelayMillis(Math.toIntExact(state.settings().applyDelayMillis()))
+            .setPaused(state.heldUp().equals(Optional.of(ReplayBlockReason.PAUSED)));
+    replay
+        .see(new MonoTime(System.nanoTime()), end, state.replayed(), state.heldUp().isPresent())
+        .ifPresent(pace::setBytesPerSecond);
+    return pace.build();
   }
 
   /**

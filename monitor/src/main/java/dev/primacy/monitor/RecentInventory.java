@@ -1,6 +1,6 @@
 package dev.primacy.monitor;
 
-import dev.primacy.core.node.ServerInventory;
+import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.os.Deadline;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -17,7 +17,8 @@ final class RecentInventory {
   private record Scanned(ServerInventory found, Deadline outdated) {}
 
   private final Supplier<ServerInventory> scanner;
-  private volatile Scanned last = new Scanned(ServerInventory.EMPTY, Deadline.in(Duration.ZERO));
+  private volatile Scanned last =
+      new Scanned(ServerInventory.getDefaultInstance(), Deadline.in(Duration.ZERO));
   private @Nullable Thread scan;
 
   RecentInventory(Supplier<ServerInventory> scanner) {
@@ -32,7 +33,9 @@ final class RecentInventory {
       Thread.currentThread().interrupt();
     }
     Scanned known = last;
-    return known.outdated().hasPassed() ? known.found().incomplete() : known.found();
+    return known.outdated().hasPassed()
+        ? known.found().toBuilder().setIncomplete(true).build()
+        : known.found();
   }
 
   private synchronized Thread runningScan() {

@@ -2,7 +2,7 @@ package dev.primacy.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.node.ServerInventory;
+import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.os.Deadline;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -13,8 +13,8 @@ final class RecentInventoryTest {
   void aSlowScanIsIncompleteAndAnswersALaterQuestion() {
     CompletableFuture<ServerInventory> scan = new CompletableFuture<>();
     RecentInventory inventory = new RecentInventory(scan::join);
-    assertThat(inventory.by(Deadline.in(Duration.ZERO)).complete()).isFalse();
-    scan.complete(ServerInventory.EMPTY);
-    assertThat(inventory.by(Deadline.in(Duration.ofMinutes(1))).complete()).isTrue();
+    assertThat(inventory.by(Deadline.in(Duration.ZERO)).getIncomplete()).isTrue();
+    scan.complete(ServerInventory.getDefaultInstance());
+    assertThat(inventory.by(Deadline.in(Duration.ofMinutes(1))).getIncomplete()).isFalse();
   }
 }

@@ -2,8 +2,8 @@ package dev.primacy.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.v1.LagTimes;
 import dev.primacy.core.cluster.Lsn;
-import dev.primacy.core.node.ObservedServer.Lag;
 import dev.primacy.core.node.ObservedServer.Walsender;
 import dev.primacy.postgres.ServerState.Sender;
 import java.time.Duration;
@@ -40,6 +40,10 @@ class SilentStandbysTest {
   private static Sender sender(int pid, int reply, long flushed) {
     Lsn end = new Lsn(flushed);
     return new Sender(
-        pid, "reply " + reply, true, new Walsender("n" + pid, true, end, end, end, Lag.NONE));
+        pid,
+        "reply " + reply,
+        true,
+        new Walsender("n" + pid, true, end, end, end),
+        LagTimes.getDefaultInstance());
   }
 }

@@ -1,7 +1,8 @@
 package dev.primacy.postgres;
 
-import dev.primacy.core.node.ServerFinding;
-import dev.primacy.core.node.ServerFinding.Kind;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREADABLE_RULE;
+
+import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -59,8 +60,11 @@ public final class ClientRulesFile {
     return session.query(
         ERRORS,
         row ->
-            new ServerFinding(
-                Kind.UNREADABLE_RULE, "", "", lines.get(row.getInt(1) - 1), row.getString(2)));
+            ServerFinding.newBuilder()
+                .setKind(SERVER_FINDING_KIND_UNREADABLE_RULE)
+                .setOther(lines.get(row.getInt(1) - 1))
+                .setCause(row.getString(2))
+                .build());
   }
 
   /** Returns the rules that the server cannot read. */

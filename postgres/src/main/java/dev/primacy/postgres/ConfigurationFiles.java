@@ -1,6 +1,8 @@
 package dev.primacy.postgres;
 
-import dev.primacy.core.node.ServerFinding;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_PREVENTS_START;
+
+import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -56,12 +58,13 @@ public final class ConfigurationFiles {
             files
                 .neededInstead(line)
                 .map(needed ->
-                    new ServerFinding(
-                        ServerFinding.Kind.PREVENTS_START,
-                        line.name(),
-                        line.value(),
-                        needed,
-                        line.place()))
+                    ServerFinding.newBuilder()
+                        .setKind(SERVER_FINDING_KIND_PREVENTS_START)
+                        .setName(line.name())
+                        .setValue(line.value())
+                        .setOther(needed)
+                        .setCause(line.place())
+                        .build())
                 .stream())
         .distinct()
         .toList();
@@ -70,14 +73,15 @@ public final class ConfigurationFiles {
   /** Describes the lines that name another data directory. Also works on a node without data. */
   public static List<String> otherDataDirectories(LocalServerSettings config) {
     return obstacles(config).stream()
-        .filter(line -> line.name().equals(DATA_DIRECTORY))
+        .filter(line -> line.getName().equals(DATA_DIRECTORY))
         .map(ConfigurationFiles::describe)
         .toList();
   }
 
   public static String describe(ServerFinding obstacle) {
     return "%s sets %s to '%s', but this node needs '%s'; PostgreSQL is not started until you remove that line"
-        .formatted(obstacle.cause(), obstacle.name(), obstacle.value(), obstacle.other());
+        .formatted(
+            obstacle.getCause(), obstacle.getName(), obstacle.getValue(), obstacle.getOther());
   }
 
   private Optional<String> neededInstead(Line line) {

@@ -1,9 +1,9 @@
 package dev.primacy.postgres;
 
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_DEBIAN_CLUSTER;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.primacy.core.node.ServerFinding;
-import dev.primacy.core.node.ServerFinding.Kind;
+import dev.primacy.api.v1.ServerFinding;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -52,7 +52,12 @@ public final class DebianCluster {
       Path start = file.resolveSibling("start.conf");
       if (isFor(dataDir, file) && !isDisabled(start)) {
         String name = configurations.relativize(file.getParent()).toString();
-        findings.add(new ServerFinding(Kind.DEBIAN_CLUSTER, name, "", "", start.toString()));
+        findings.add(
+            ServerFinding.newBuilder()
+                .setKind(SERVER_FINDING_KIND_DEBIAN_CLUSTER)
+                .setName(name)
+                .setCause(start.toString())
+                .build());
       }
     }
     return List.copyOf(findings);

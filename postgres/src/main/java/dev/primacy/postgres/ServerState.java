@@ -1,7 +1,7 @@
 package dev.primacy.postgres;
 
+import dev.primacy.api.v1.LagTimes;
 import dev.primacy.core.cluster.Lsn;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Walsender;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -42,7 +42,8 @@ public record ServerState(
    * @param lastReply changes with each reply of its client. It is a time by the client's clock
    * @param synchronous whether its replies count for commits
    */
-  public record Sender(int pid, String lastReply, boolean synchronous, Walsender row) {}
+  public record Sender(
+      int pid, String lastReply, boolean synchronous, Walsender row, LagTimes lag) {}
 
   /**
    * The settings that a new session would see.
@@ -191,7 +192,16 @@ public record ServerState(
         row.getInt("pid"),
         row.getString("reply_time"),
         row.getInt("sync_priority") > 0,
-        walsender(row, name));
+        walsender(row, name),
+        lag(row));
+  }
+
+  private static LagTimes lag(ResultSet row) throws SQLException {
+    LagTimes.Builder lag = LagTimes.newBuilder();
+    millis(row, "write_lag").ifPresent(lag::setWriteMillis);
+    millis(row, "flush_lag").ifPresent(lag::setFlushMillis);
+    millis(row, "replay_lag").ifPresent(lag::setReplayMillis);
+    return lag.build();
   }
 
   private static Walsender walsender(ResultSet row, String name) throws SQLException {
@@ -200,9 +210,7 @@ public record ServerState(
         "streaming".equals(row.getString("state")),
         lsn(row, "write_lsn").orElse(Lsn.ZERO),
         lsn(row, "flush_lsn").orElse(Lsn.ZERO),
-        lsn(row, "replay_lsn").orElse(Lsn.ZERO),
-        new ObservedServer.Lag(
-            millis(row, "write_lag"), millis(row, "flush_lag"), millis(row, "replay_lag")));
+        lsn(row, "replay_lsn").orElse(Lsn.ZERO));
   }
 
   private static Optional<Lsn> lsn(ResultSet row, String column) throws SQLException {

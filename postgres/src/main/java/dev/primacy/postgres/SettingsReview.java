@@ -1,12 +1,17 @@
 package dev.primacy.postgres;
 
-import dev.primacy.core.node.ServerFinding;
-import dev.primacy.core.node.ServerFinding.Kind;
-import dev.primacy.core.node.ServerSettings;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_OVERRIDDEN;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_RAISED_TO_START;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREADABLE_SETTING;
+
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.ServerFindingKind;
 import java.nio.file.Path;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -72,7 +77,7 @@ public final class SettingsReview {
   private record Running(String name, String value, boolean pending, boolean fromCommandLine) {}
 
   /** Reads everything with three short statements. */
-  public static ServerSettings read(SuperuserSession session, HostOwnedFiles host)
+  public static SettingsReview read(SuperuserSession session, HostOwnedFiles host)
       throws SQLException {
     SettingsReview review = new SettingsReview(host);
     List<Line> written = session.query(FILES, Line::read);
@@ -92,7 +97,16 @@ public final class SettingsReview {
         .filter(line -> !waiting.contains(line.name()))
         .filter(line -> !line.error().orElse("").endsWith("without restarting the server"))
         .forEach(review::findError);
-    return new ServerSettings(review.findings, review.limits);
+    return review;
+  }
+
+  public List<ServerFinding> findings() {
+    return List.copyOf(findings);
+  }
+
+  /** The values of the settings that must not be lower on a standby than on its primary. */
+  public SortedMap<String, Long> limits() {
+    return Collections.unmodifiableSortedMap(limits);
   }
 
   private void compare(Running setting) {
@@ -104,15 +118,22 @@ public final class SettingsReview {
     if (setting.fromCommandLine()) {
       // The agent gives these settings on the command line only to raise them.
       if (StandbyLimits.NAMES.contains(setting.name()) && !written.equals(setting.value())) {
-        add(Kind.RAISED_TO_START, setting, written, "");
+        add(SERVER_FINDING_KIND_RAISED_TO_START, setting, written, "");
       }
     } else if (setting.pending() && !isOverridden(setting.name())) {
-      add(Kind.RESTART_PENDING, setting, written, line == null ? "" : line.place());
+      add(SERVER_FINDING_KIND_RESTART_PENDING, setting, written, line == null ? "" : line.place());
     }
   }
 
-  private void add(Kind kind, Running setting, String wanted, String place) {
-    findings.add(new ServerFinding(kind, setting.name(), setting.value(), wanted, place));
+  private void add(ServerFindingKind kind, Running setting, String wanted, String place) {
+    findings.add(
+        ServerFinding.newBuilder()
+            .setKind(kind)
+            .setName(setting.name())
+            .setValue(setting.value())
+            .setOther(wanted)
+            .setCause(place)
+            .build());
   }
 
   private void findOverridden() {
@@ -122,7 +143,13 @@ public final class SettingsReview {
           Line line = Objects.requireNonNull(lines.get(name));
           String wanted = host.settings().getOrDefault(name, "");
           findings.add(
-              new ServerFinding(Kind.OVERRIDDEN, name, line.value(), wanted, line.place()));
+              ServerFinding.newBuilder()
+                  .setKind(SERVER_FINDING_KIND_OVERRIDDEN)
+                  .setName(name)
+                  .setValue(line.value())
+                  .setOther(wanted)
+                  .setCause(line.place())
+                  .build());
         });
   }
 
@@ -140,11 +167,11 @@ public final class SettingsReview {
     line.error()
         .ifPresent(error ->
             findings.add(
-                new ServerFinding(
-                    Kind.UNREADABLE_SETTING,
-                    line.name(),
-                    "",
-                    line.value(),
-                    line.place() + ": " + error)));
+                ServerFinding.newBuilder()
+                    .setKind(SERVER_FINDING_KIND_UNREADABLE_SETTING)
+                    .setName(line.name())
+                    .setOther(line.value())
+                    .setCause(line.place() + ": " + error)
+                    .build()));
   }
 }

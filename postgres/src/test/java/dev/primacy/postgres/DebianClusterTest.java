@@ -1,8 +1,9 @@
 package dev.primacy.postgres;
 
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_DEBIAN_CLUSTER;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.node.ServerFinding;
+import dev.primacy.api.v1.ServerFinding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,8 +40,11 @@ final class DebianClusterTest {
     Path link = Files.createSymbolicLink(root.resolve("link"), data);
     assertThat(DebianCluster.review(link, root.resolve("etc")))
         .containsExactly(
-            new ServerFinding(
-                ServerFinding.Kind.DEBIAN_CLUSTER, "15/main", "", "", start.toString()));
+            ServerFinding.newBuilder()
+                .setKind(SERVER_FINDING_KIND_DEBIAN_CLUSTER)
+                .setName("15/main")
+                .setCause(start.toString())
+                .build());
   }
 
   /** A cluster with "manual" is still started by {@code systemctl start} and by its admin. */

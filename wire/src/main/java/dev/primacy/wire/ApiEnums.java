@@ -10,7 +10,6 @@ import dev.primacy.api.v1.OperationProblemKind;
 import dev.primacy.api.v1.Origin;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.Phase;
-import dev.primacy.api.v1.PreflightWarningKind;
 import dev.primacy.api.v1.ProbeAnswer;
 import dev.primacy.api.v1.RecoveryDoubt;
 import dev.primacy.api.v1.Seen;
@@ -33,7 +32,6 @@ import dev.primacy.core.decision.ForcedFailoverPreflight;
 import dev.primacy.core.decision.NoActionReason;
 import dev.primacy.core.decision.StalledCommits;
 import dev.primacy.core.decision.SwitchoverPreflight;
-import dev.primacy.core.decision.SwitchoverWarning;
 import dev.primacy.core.enums.EnumMapping;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.recovery.RecoveryPlan;
@@ -105,9 +103,6 @@ public final class ApiEnums {
 
   public static final EnumMapping<Verdict, dev.primacy.api.v1.Verdict> VERDICT =
       EnumMapping.of(Verdict.class, dev.primacy.api.v1.Verdict.class);
-
-  public static final EnumMapping<SwitchoverWarning.Kind, PreflightWarningKind> WARNING =
-      EnumMapping.of(SwitchoverWarning.Kind.class, PreflightWarningKind.class);
 
   private ApiEnums() {}
 

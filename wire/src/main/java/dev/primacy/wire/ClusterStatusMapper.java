@@ -4,6 +4,7 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Durability;
 import dev.primacy.api.v1.FailoverBudget;
 import dev.primacy.api.v1.LostCluster;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ClusterTopology;
@@ -18,6 +19,7 @@ import dev.primacy.core.decision.FailoverReadiness;
 import dev.primacy.core.decision.NoActionReason;
 import dev.primacy.core.decision.StalledCommits;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 
@@ -26,7 +28,8 @@ public final class ClusterStatusMapper {
 
   private ClusterStatusMapper() {}
 
-  public static ClusterStatus of(ClusterView view, Optional<NoActionReason> waiting) {
+  public static ClusterStatus of(
+      ClusterView view, Optional<NoActionReason> waiting, Map<NodeId, ServerDetails> details) {
     ClusterState state = view.state();
     ClusterStatus.Builder builder =
         ClusterStatus.newBuilder()
@@ -55,10 +58,13 @@ public final class ClusterStatusMapper {
         .map(ApiEnums.FAILOVER_BLOCKER::write)
         .ifPresent(builder::setFailoverBlocker);
     readiness
-        .flatMap(FailoverReadiness::gap)
-        .map(ReplayMapper::write)
+        .flatMap(FailoverReadiness::takeover)
+        .flatMap(new WriteGapEstimate(view, details)::of)
         .ifPresent(builder::setWriteGap);
-    state.nodes().ids().forEach(id -> builder.addNodes(NodeStatusMapper.of(view, id, readiness)));
+    state
+        .nodes()
+        .ids()
+        .forEach(id -> builder.addNodes(NodeStatusMapper.of(view, id, readiness, details)));
     return builder.build();
   }
 

@@ -1,7 +1,12 @@
 package dev.primacy.wire;
 
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_LOWER_THAN_PRIMARY;
+
+import dev.primacy.api.v1.LagTimes;
 import dev.primacy.api.v1.NodeStanding;
 import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.NodeId;
@@ -14,12 +19,12 @@ import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.NodeObservations;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 
 /** Converts the state of one node to the API message for operators. */
 public final class NodeStatusMapper {
 
-  private static final long KILOBYTE = 1024;
   private static final String EXEMPTED =
       "synchronous_commit is lowered for a role or a database: its commits wait for no standby,"
           + " and a failover may lose them; to undo that, run: ";
@@ -30,7 +35,11 @@ public final class NodeStatusMapper {
 
   private NodeStatusMapper() {}
 
-  static NodeStatus of(ClusterView view, NodeId id, Optional<FailoverReadiness> readiness) {
+  static NodeStatus of(
+      ClusterView view,
+      NodeId id,
+      Optional<FailoverReadiness> readiness,
+      Map<NodeId, ServerDetails> details) {
     Node node = view.state().nodes().find(id).orElseThrow();
     NodeObservations sight = view.sight(id);
     DisplayedNode shown = DisplayedNode.of(view, id);
@@ -50,43 +59,77 @@ public final class NodeStatusMapper {
           AgentReport report = h.report();
           builder
               .setPromisedEpoch(report.promised().number())
-              .setReportedMillisAgo(Math.max(0, view.now().millisSince(h.at())));
-          builder
+              .setReportedMillisAgo(Math.max(0, view.now().millisSince(h.at())))
               .setIncarnation(report.facts().incarnation())
-              .addAllSettings(ServerSettingsMapper.write(report.facts().settings().findings()))
-              .addAllSettings(ServerSettingsMapper.write(LimitComparison.of(view, id)));
-          report
-              .facts()
-              .copying()
-              .ifPresent(c ->
-                  builder
-                      .setCopiedBytes(c.doneKilobytes() * KILOBYTE)
-                      .setCopyTotalBytes(c.totalKilobytes() * KILOBYTE));
+              .setDetails(detailsOf(id, details));
         });
-    problem(view, id).ifPresent(builder::setTrouble);
+    LimitComparison.of(view, id)
+        .forEach(low -> builder.getDetailsBuilder().addFindings(finding(low)));
+    problem(view, id, details).ifPresent(builder::setTrouble);
     shown
         .end()
         .ifPresent(
             end -> builder.setTimeline(end.timeline().number()).setLsn(end.lsn().toString()));
-    shown.lag().ifPresent(lag -> setLag(builder, lag));
+    shown.lag().ifPresent(lag -> setLag(builder, lag, lagTimes(view, lag, details)));
     readiness
         .map(r -> r.obstacles().get(id))
         .map(ApiEnums.TAKEOVER_OBSTACLE::write)
         .ifPresent(builder::setTakeoverObstacle);
-    view.report(id)
-        .ifPresent(report -> {
-          if (report.server() instanceof ObservedServer.Standby s) {
-            builder.setReplayBacklogBytes(s.backlog()).setReplayPace(ReplayMapper.write(s.pace()));
-          }
-        });
+    view.runningStandby(id)
+        .ifPresentOrElse(
+            standby -> builder.setReplayBacklogBytes(standby.backlog()),
+            builder.getDetailsBuilder()::clearReplayPace);
     return builder.build();
   }
 
+  private static ServerDetails detailsOf(NodeId id, Map<NodeId, ServerDetails> details) {
+    return details.getOrDefault(id, ServerDetails.getDefaultInstance());
+  }
+
+  private static ServerFinding finding(LimitComparison.TooLow low) {
+    return ServerFinding.newBuilder()
+        .setKind(SERVER_FINDING_KIND_LOWER_THAN_PRIMARY)
+        .setName(low.name())
+        .setValue(Long.toString(low.value()))
+        .setOther(Long.toString(low.needed()))
+        .setCause(low.primary().name())
+        .build();
+  }
+
+  /** Returns the times that the primary has measured for a standby's lag. */
+  public static LagTimes lagTimes(
+      ClusterView view, DisplayedNode.Lag lag, Map<NodeId, ServerDetails> details) {
+    LagTimes.Builder times = LagTimes.newBuilder();
+    if (lag.walsender().streaming()) {
+      // PostgreSQL gives no time for a streaming standby that had caught up at its last reply.
+      times.setWriteMillis(0).setFlushMillis(0).setReplayMillis(0);
+    }
+    ServerDetails primary = detailsOf(view.state().reigns().getLast().primary(), details);
+    return times
+        .mergeFrom(
+            primary.getStandbyLagsOrDefault(
+                lag.walsender().applicationName(), LagTimes.getDefaultInstance()))
+        .build();
+  }
+
+  private static void setLag(NodeStatus.Builder builder, DisplayedNode.Lag lag, LagTimes times) {
+    builder
+        .setLagBytes(lag.replay())
+        .setWriteLagBytes(lag.write())
+        .setFlushLagBytes(lag.flush())
+        .setReplayLagBytes(lag.replay());
+    if (times.hasReplayMillis()) {
+      builder.setLagMillis(times.getReplayMillis());
+    }
+  }
+
   /** Returns the last problem on the node's host, in words. */
-  public static Optional<String> problem(ClusterView view, NodeId id) {
+  public static Optional<String> problem(
+      ClusterView view, NodeId id, Map<NodeId, ServerDetails> details) {
     return view.sight(id)
         .report()
-        .flatMap(h -> missingMemory(view, id).or(() -> trouble(view, h.report())));
+        .flatMap(h ->
+            missingMemory(view, id).or(() -> trouble(view, h.report(), detailsOf(id, details))));
   }
 
   /** Says what an agent without a state file waits for. */
@@ -100,26 +143,24 @@ public final class NodeStatusMapper {
         : Optional.empty();
   }
 
-  private static Optional<String> trouble(ClusterView view, AgentReport report) {
+  private static Optional<String> trouble(
+      ClusterView view, AgentReport report, ServerDetails details) {
     if (RemovedWal.isNeededBy(view, report.node())) {
       return Optional.of(WAL_REMOVED);
     }
     return report.server() instanceof ObservedServer.Unusable(String reason)
         ? Optional.of(reason)
-        : report.facts().trouble().or(() -> report.facts().exemptions().map(EXEMPTED::concat));
+        : report
+            .facts()
+            .trouble()
+            .or(() ->
+                details.hasSynchronousCommitResets()
+                    ? Optional.of(EXEMPTED + details.getSynchronousCommitResets())
+                    : Optional.empty());
   }
 
   private static boolean isAcknowledger(ClusterView view, NodeId id) {
     return view.state().reign().filter(r -> r.rules().getFirst().rule().names(id)).isPresent();
-  }
-
-  private static void setLag(NodeStatus.Builder builder, DisplayedNode.Lag lag) {
-    builder
-        .setLagBytes(lag.replay().bytes())
-        .setWriteLagBytes(lag.write().bytes())
-        .setFlushLagBytes(lag.flush().bytes())
-        .setReplayLagBytes(lag.replay().bytes());
-    lag.replay().millis().ifPresent(builder::setLagMillis);
   }
 
   /** Returns what an agent needs for the health checks of load balancers. */
@@ -138,7 +179,7 @@ public final class NodeStatusMapper {
     if (ofPrimary.isPresent()
         && ofPrimary.get().server() instanceof ObservedServer.Primary primary) {
       DisplayedNode.Lag.of(state, node, primary)
-          .ifPresent(lag -> standing.setWriteLagBytes(lag.write().bytes()));
+          .ifPresent(lag -> standing.setWriteLagBytes(lag.write()));
     }
     return standing.build();
   }

@@ -1,9 +1,9 @@
 package dev.primacy.wire;
 
-import dev.primacy.api.v1.Copying;
 import dev.primacy.api.v1.HighWaterMark;
 import dev.primacy.api.v1.Loaded;
 import dev.primacy.api.v1.Server;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.Shutdown;
 import dev.primacy.api.v1.Upstream;
 import dev.primacy.api.v1.Walsender;
@@ -23,6 +23,7 @@ import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.time.MonoTime;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 
 /**
  * Converts agents' reports, and the high-water marks that managers keep of them, to protobuf and
@@ -31,13 +32,14 @@ import java.util.OptionalLong;
 public final class ReportMapper {
   private ReportMapper() {}
 
-  public static dev.primacy.api.v1.AgentReport write(AgentReport report) {
+  public static dev.primacy.api.v1.AgentReport write(AgentReport report, ServerDetails details) {
     return dev.primacy.api.v1.AgentReport.newBuilder()
         .setNode(report.node().name())
         .setSettings(ValueMapper.write(report.settings()))
         .setIncarnation(OrderMapper.write(report.incarnation()))
         .setMemory(AgentMemoryMapper.write(report.memory()))
         .setFacts(facts(report.facts()))
+        .setDetails(details)
         .setAskedNanos(report.asked().nanos())
         .build();
   }
@@ -101,7 +103,6 @@ public final class ReportMapper {
     facts.systemId().ifPresent(builder::setSystemId);
     facts.token().ifPresent(builder::setToken);
     facts.trouble().ifPresent(builder::setTrouble);
-    facts.exemptions().ifPresent(builder::setExemptions);
     facts
         .shutdown()
         .ifPresent(s ->
@@ -110,15 +111,7 @@ public final class ReportMapper {
                 .setUnderWay(s.underWay())
                 .setSeconds(s.seconds())
                 .setHeldUpBy(s.heldUpBy()));
-    builder.setSettings(ServerSettingsMapper.write(facts.settings()));
-    facts
-        .copying()
-        .ifPresent(c ->
-            builder.setCopying(
-                Copying.newBuilder()
-                    .setDoneKilobytes(c.doneKilobytes())
-                    .setTotalKilobytes(c.totalKilobytes())));
-    return builder.build();
+    return builder.putAllLimits(facts.limits()).build();
   }
 
   private static Optional<LocalFacts> facts(dev.primacy.api.v1.LocalFacts facts) {
@@ -130,15 +123,8 @@ public final class ReportMapper {
                 facts.getIncarnation(),
                 facts.getFsync(),
                 server,
-                facts.hasCopying()
-                    ? Optional.of(
-                        new LocalFacts.Copying(
-                            facts.getCopying().getDoneKilobytes(),
-                            facts.getCopying().getTotalKilobytes()))
-                    : Optional.empty(),
                 facts.hasTrouble() ? Optional.of(facts.getTrouble()) : Optional.empty(),
-                facts.hasExemptions() ? Optional.of(facts.getExemptions()) : Optional.empty(),
-                ServerSettingsMapper.read(facts.getSettings()),
+                new TreeMap<>(facts.getLimitsMap()),
                 false,
                 facts.hasShutdown()
                     ? Optional.of(shutdown(facts.getShutdown()))
@@ -216,8 +202,7 @@ public final class ReportMapper {
             .setReceiving(standby.receiving())
             .setReplayed(standby.replayed().value())
             .setMarker(standby.marker().number())
-            .setLacksWal(standby.lacksWal())
-            .setPace(ReplayMapper.write(standby.pace()));
+            .setLacksWal(standby.lacksWal());
     standby.upstream().map(ReportMapper::upstream).ifPresent(builder::setUpstream);
     standby.heardMillisAgo().ifPresent(builder::setHeardMillisAgo);
     return builder.build();
@@ -233,8 +218,7 @@ public final class ReportMapper {
         standby.hasHeardMillisAgo() ? Optional.of(standby.getHeardMillisAgo()) : Optional.empty(),
         new Lsn(standby.getReplayed()),
         new Epoch(standby.getMarker()),
-        standby.getLacksWal(),
-        ReplayMapper.read(standby.getPace()));
+        standby.getLacksWal());
   }
 
   private static Server.Primary primary(ObservedServer.Primary primary) {
@@ -274,17 +258,13 @@ public final class ReportMapper {
   }
 
   private static Walsender walsender(ObservedServer.Walsender walsender) {
-    var builder =
-        Walsender.newBuilder()
-            .setApplicationName(walsender.applicationName())
-            .setStreaming(walsender.streaming())
-            .setWritten(walsender.written().value())
-            .setFlushed(walsender.flushed().value())
-            .setReplayed(walsender.replayed().value());
-    walsender.lag().write().ifPresent(builder::setWriteLagMillis);
-    walsender.lag().flush().ifPresent(builder::setFlushLagMillis);
-    walsender.lag().replay().ifPresent(builder::setLagMillis);
-    return builder.build();
+    return Walsender.newBuilder()
+        .setApplicationName(walsender.applicationName())
+        .setStreaming(walsender.streaming())
+        .setWritten(walsender.written().value())
+        .setFlushed(walsender.flushed().value())
+        .setReplayed(walsender.replayed().value())
+        .build();
   }
 
   private static ObservedServer.Walsender walsender(Walsender walsender) {
@@ -293,15 +273,7 @@ public final class ReportMapper {
         walsender.getStreaming(),
         new Lsn(walsender.getWritten()),
         new Lsn(walsender.getFlushed()),
-        new Lsn(walsender.getReplayed()),
-        new ObservedServer.Lag(
-            present(walsender.hasWriteLagMillis(), walsender.getWriteLagMillis()),
-            present(walsender.hasFlushLagMillis(), walsender.getFlushLagMillis()),
-            present(walsender.hasLagMillis(), walsender.getLagMillis())));
-  }
-
-  private static Optional<Long> present(boolean has, long value) {
-    return has ? Optional.of(value) : Optional.empty();
+        new Lsn(walsender.getReplayed()));
   }
 
   public static HighWaterMark write(ClusterId cluster, NodeId node, NodeHighWaterMark mark) {

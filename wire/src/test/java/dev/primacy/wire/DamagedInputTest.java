@@ -3,6 +3,7 @@ package dev.primacy.wire;
 import dev.primacy.api.v1.AgentReport;
 import dev.primacy.api.v1.AgentState;
 import dev.primacy.api.v1.Order;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.given.DamagedInput;
 import dev.primacy.core.node.Goal;
 import org.junit.jupiter.api.Test;
@@ -18,7 +19,8 @@ class DamagedInputTest {
         },
         RoundTripTest.servers()
             .map(server -> RoundTripTest.report(server, new Goal.Enrol(18)))
-            .map(report -> ReportMapper.write(report).toByteArray())
+            .map(report ->
+                ReportMapper.write(report, ServerDetails.getDefaultInstance()).toByteArray())
             .toArray(byte[][]::new));
   }
 

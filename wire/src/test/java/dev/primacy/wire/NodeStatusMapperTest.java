@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Role;
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.core.cluster.NodeId;
@@ -15,6 +17,7 @@ import dev.primacy.core.decision.FailoverReadiness;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.node.ObservedServer;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -100,10 +103,30 @@ final class NodeStatusMapperTest {
   @Test
   void aPendingRuleNamesNodes() {
     assertThat(
-            ClusterStatusMapper.of(trio().pendingRule(1, "b").view(), Optional.empty())
+            ClusterStatusMapper.of(trio().pendingRule(1, "b").view(), Optional.empty(), Map.of())
                 .getDurability()
                 .getPendingList())
         .containsExactly("1 of (b)");
+  }
+
+  @Test
+  void theAgentsDetailsAreShownWithTheManagersOwnFindings() {
+    ClusterBuilder trio =
+        trio().facts("a", f -> f.maxConnections(80)).facts("b", f -> f.maxConnections(50));
+    ServerDetails.Builder details =
+        ServerDetails.newBuilder().setSynchronousCommitResets("alter role app");
+    details.addFindingsBuilder().setName("work_mem");
+    details.getReplayPaceBuilder().setPaused(true);
+    NodeId b = new NodeId("b");
+
+    NodeStatus status =
+        NodeStatusMapper.of(trio.view(), b, Optional.empty(), Map.of(b, details.build()));
+
+    assertThat(status.getDetails().getFindingsList())
+        .extracting(ServerFinding::getName)
+        .containsExactly("work_mem", "max_connections");
+    assertThat(status.getDetails().getReplayPace().getPaused()).isTrue();
+    assertThat(status.getTrouble()).endsWith("alter role app");
   }
 
   private static ClusterBuilder trio() {
@@ -116,6 +139,6 @@ final class NodeStatusMapperTest {
 
   private static NodeStatus status(ClusterBuilder cluster, String node) {
     return NodeStatusMapper.of(
-        cluster.view(), new NodeId(node), FailoverReadiness.of(cluster.view()));
+        cluster.view(), new NodeId(node), FailoverReadiness.of(cluster.view()), Map.of());
   }
 }

@@ -2,6 +2,7 @@ package dev.primacy.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.cluster.DurabilityRule;
 import dev.primacy.core.cluster.Epoch;
 import dev.primacy.core.cluster.Lineage;
@@ -25,18 +26,13 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.Order;
 import dev.primacy.core.node.OrderStamp;
 import dev.primacy.core.node.RecordCopy;
-import dev.primacy.core.node.ServerActivity;
-import dev.primacy.core.node.ServerFinding;
-import dev.primacy.core.node.ServerSettings;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -135,12 +131,7 @@ class RoundTripTest {
             new Epoch(6),
             List.of(
                 new ObservedServer.Walsender(
-                    "n2_18",
-                    true,
-                    Lsn.parse("0/9"),
-                    Lsn.parse("0/8"),
-                    Lsn.ZERO,
-                    new ObservedServer.Lag(Optional.of(2L), Optional.empty(), Optional.of(4L)))),
+                    "n2_18", true, Lsn.parse("0/9"), Lsn.parse("0/8"), Lsn.ZERO)),
             1500,
             42,
             Lsn.parse("0/3000000")),
@@ -168,7 +159,9 @@ class RoundTripTest {
     goals()
         .forEach(goal -> {
           AgentReport report = report(server, goal);
-          assertThat(ReportMapper.read(ReportMapper.write(report))).contains(report);
+          assertThat(
+                  ReportMapper.read(ReportMapper.write(report, ServerDetails.getDefaultInstance())))
+              .contains(report);
         });
   }
 
@@ -211,33 +204,10 @@ class RoundTripTest {
             8,
             true,
             server,
-            Optional.of(new LocalFacts.Copying(34, 512)),
             Optional.of("disk full"),
-            Optional.of("alter role app reset synchronous_commit"),
-            new ServerSettings(
-                Arrays.stream(ServerFinding.Kind.values())
-                    .map(kind -> new ServerFinding(kind, "work_mem", "4MB", "8MB", "a.conf:3"))
-                    .toList(),
-                new TreeMap<>(Map.of("max_connections", 100L))),
+            new TreeMap<>(Map.of("max_connections", 100L)),
             false,
             Optional.of(new LocalFacts.Shutdown(true, 4, "archiver")));
     return new AgentReport(N1, settings, new Incarnation(1, 8), memory, facts, new MonoTime(-7));
-  }
-
-  @Test
-  void everyPartOfAnInspectionSurvives() {
-    ServerActivity found =
-        new ServerActivity(
-            1,
-            true,
-            2,
-            Duration.ofMillis(61_001),
-            3,
-            4,
-            new TreeMap<>(Map.of("app", "2.36")),
-            new TreeSet<>(List.of("cdc")));
-    assertThat(ServerActivityMapper.read(ServerActivityMapper.write(found))).isEqualTo(found);
-    assertThat(ServerActivityMapper.read(ServerActivityMapper.write(ServerActivity.QUIET)))
-        .isEqualTo(ServerActivity.QUIET);
   }
 }

@@ -42,7 +42,7 @@ final class EnumText {
           VERDICT_SUSPECTED,
           VERDICT_REPLACED_BY_ORDER,
           VERDICT_BECOMING_PRIMARY,
-          VERDICT_REBORN ->
+          VERDICT_STATE_LOST ->
           Tone.UNSETTLED;
       case VERDICT_UNKNOWN, VERDICT_UNSPECIFIED, UNRECOGNIZED -> Tone.FAINT;
     };
@@ -69,7 +69,7 @@ final class EnumText {
       case "connecting",
           "rebuilding",
           "detached",
-          "newborn",
+          "not_enrolled",
           "catching_up",
           "promoting",
           "unconfirmed",

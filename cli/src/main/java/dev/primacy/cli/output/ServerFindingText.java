@@ -28,7 +28,7 @@ record ServerFindingText(String node, String restart) {
 
   /** Returns one line for each finding about the node's settings. */
   static List<String> of(ClusterStatus cluster, NodeStatus node) {
-    return of(cluster, node, node.getSettingsList());
+    return of(cluster, node, node.getDetails().getFindingsList());
   }
 
   /** Returns one line for each finding that still needs an operator. */
@@ -36,7 +36,7 @@ record ServerFindingText(String node, String restart) {
     return of(
         cluster,
         node,
-        node.getSettingsList().stream()
+        node.getDetails().getFindingsList().stream()
             .filter(f -> f.getKind() != ServerFindingKind.SERVER_FINDING_KIND_CHANGED_BACK)
             .toList());
   }
@@ -54,7 +54,7 @@ record ServerFindingText(String node, String restart) {
   }
 
   private static boolean waitsForRestart(NodeStatus node) {
-    return node.getSettingsList().stream()
+    return node.getDetails().getFindingsList().stream()
         .anyMatch(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING);
   }
 

@@ -261,10 +261,11 @@ public final class StatusText {
   }
 
   private static String copied(NodeStatus node) {
-    return node.hasCopiedBytes()
+    return node.getDetails().hasCopying()
         ? ", %s of %s copied"
             .formatted(
-                Amounts.bytes(node.getCopiedBytes()), Amounts.bytes(node.getCopyTotalBytes()))
+                Amounts.bytes(node.getDetails().getCopying().getDoneBytes()),
+                Amounts.bytes(node.getDetails().getCopying().getTotalBytes()))
         : "";
   }
 }

@@ -39,7 +39,7 @@ public final class WriteGapText {
     return gap.getMillis() > LONG_MILLIS
         || (gap.getUnknown()
             && slowest(cluster)
-                .map(NodeStatus::getReplayPace)
+                .map(node -> node.getDetails().getReplayPace())
                 .filter(p -> p.getPaused() || standsStill(p))
                 .isPresent());
   }
@@ -77,7 +77,7 @@ public final class WriteGapText {
 
   /** Describes a standby's replay; empty if it keeps up. */
   static Optional<String> replay(NodeStatus node) {
-    ReplayPace pace = node.getReplayPace();
+    ReplayPace pace = node.getDetails().getReplayPace();
     String has =
         "%s has %s of WAL to replay"
             .formatted(node.getName(), Amounts.bytes(node.getReplayBacklogBytes()));

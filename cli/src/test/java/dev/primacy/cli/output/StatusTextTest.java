@@ -252,13 +252,14 @@ final class StatusTextTest {
     ClusterStatus.Builder cluster = Answers.cluster().toBuilder();
     cluster
         .getNodesBuilder(1)
-        .addSettings(
+        .getDetailsBuilder()
+        .addFindings(
             ServerFinding.newBuilder()
                 .setKind(ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING)
                 .setName("shared_buffers")
                 .setValue("32MB")
                 .setOther("64MB"))
-        .addSettings(
+        .addFindings(
             ServerFinding.newBuilder()
                 .setKind(ServerFindingKind.SERVER_FINDING_KIND_OVERRIDDEN)
                 .setName("work_mem")
@@ -282,7 +283,12 @@ final class StatusTextTest {
         .setRebuild(RebuildReason.REBUILD_REASON_DIVERGED);
     assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
         .contains("  n3 is being rebuilt: diverged");
-    cluster.getNodesBuilder(2).setCopiedBytes(34L << 20).setCopyTotalBytes(512L << 20);
+    cluster
+        .getNodesBuilder(2)
+        .getDetailsBuilder()
+        .getCopyingBuilder()
+        .setDoneBytes(34L << 20)
+        .setTotalBytes(512L << 20);
     assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
         .contains("  n3 is being rebuilt: diverged, 34 MB of 512 MB copied");
   }

@@ -23,6 +23,7 @@ final class WriteGapTextTest {
     cluster
         .getNodesBuilder(0)
         .setReplayBacklogBytes(180 << 20)
+        .getDetailsBuilder()
         .getReplayPaceBuilder()
         .setBytesPerSecond(2 << 20);
     String said =
@@ -39,7 +40,7 @@ final class WriteGapTextTest {
     cluster.getWriteGapBuilder().setCandidate("n3").setSlowest("n1").setUnknown(true);
     assertThat(check())
         .contains("warning  orders: a failover to n3 would stop writes for an unknown time");
-    cluster.getNodesBuilder(0).getReplayPaceBuilder().setPaused(true);
+    cluster.getNodesBuilder(0).getDetailsBuilder().getReplayPaceBuilder().setPaused(true);
     assertThat(check()).contains("problem  orders: a failover to n3", "pg_wal_replay_resume");
   }
 

@@ -41,7 +41,7 @@ public enum Verdict {
    * Its agent lost its memory, or its host was restored from an older copy. Its data are no
    * evidence of acknowledged commits.
    */
-  REBORN,
+  STATE_LOST,
   /** Two agents claim to be this node, as after copying a host. Neither is believed. */
   DUPLICATE,
   /** The chosen node could not become the primary of its epoch. */

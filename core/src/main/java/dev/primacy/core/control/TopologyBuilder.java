@@ -72,7 +72,7 @@ public final class TopologyBuilder {
         node.settings().address(),
         DisplayedNode.confirmedRole(view.state(), id),
         readable,
-        shown.lag().map(lag -> OptionalLong.of(lag.replay().bytes())).orElse(OptionalLong.empty()),
+        shown.lag().map(lag -> OptionalLong.of(lag.replay())).orElse(OptionalLong.empty()),
         node.settings().zone());
   }
 

@@ -205,6 +205,13 @@ public record ClusterView(
     return state.reign().flatMap(this::runningPrimaryOf);
   }
 
+  /** Returns the node's server if it runs as a standby. */
+  public Optional<ObservedServer.Standby> runningStandby(NodeId node) {
+    return report(node)
+        .flatMap(r ->
+            r.server() instanceof ObservedServer.Standby s ? Optional.of(s) : Optional.empty());
+  }
+
   Optional<ObservedServer.Primary> runningPrimaryOf(Reign reign) {
     return report(reign.primary())
         .flatMap(r ->
@@ -262,7 +269,7 @@ public record ClusterView(
           REPLACED_BY_ORDER,
           BECOMING_PRIMARY,
           SUSPECTED,
-          REBORN,
+          STATE_LOST,
           DUPLICATE,
           PROMOTION_FAILED,
           NOT_FOLLOWED,

@@ -48,7 +48,7 @@ public record DisplayedNode(
     SILENT,
     DUPLICATE,
     RESTORED,
-    NEWBORN,
+    NOT_ENROLLED,
     FOREIGN;
 
     public boolean mayReceiveWal() {
@@ -56,26 +56,21 @@ public record DisplayedNode(
     }
   }
 
-  /** How far a standby is behind in one stage: writing, flushing or replaying. */
-  public record Behind(long bytes, Optional<Long> millis) {
-
-    /** PostgreSQL gives no time for a streaming standby that had caught up at its last reply. */
-    private static Behind of(boolean streaming, long bytes, Optional<Long> measured) {
-      return new Behind(bytes, streaming ? measured.or(() -> Optional.of(0L)) : measured);
-    }
-  }
-
-  /** A standby's lag as the primary sees it, because only the primary knows where its WAL ends. */
-  public record Lag(Behind write, Behind flush, Behind replay) {
+  /**
+   * A standby's lag in bytes as the primary sees it, because only the primary knows where its WAL
+   * ends.
+   */
+  public record Lag(long write, long flush, long replay, ObservedServer.Walsender walsender) {
 
     public static Optional<Lag> of(ClusterState state, NodeId id, ObservedServer.Primary primary) {
       Lsn end = primary.flushed();
-      return walsender(state, id, primary)
+      return DisplayedNode.walsender(state, id, primary)
           .map(w ->
               new Lag(
-                  Behind.of(w.streaming(), end.bytesSince(w.written()), w.lag().write()),
-                  Behind.of(w.streaming(), end.bytesSince(w.flushed()), w.lag().flush()),
-                  Behind.of(w.streaming(), end.bytesSince(w.replayed()), w.lag().replay())));
+                  end.bytesSince(w.written()),
+                  end.bytesSince(w.flushed()),
+                  end.bytesSince(w.replayed()),
+                  w));
     }
   }
 
@@ -129,7 +124,7 @@ public record DisplayedNode(
       return State.RESTORED;
     }
     if (!report.memory().born()) {
-      return State.NEWBORN;
+      return State.NOT_ENROLLED;
     }
     if (view.isForeign(report)) {
       return State.FOREIGN;

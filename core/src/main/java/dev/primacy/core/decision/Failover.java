@@ -238,7 +238,7 @@ final class Failover {
   private static List<Observation> failure(ClusterView view, Reign reign) {
     String agent = "agent " + reign.primary();
     // An agent that lost its memory no longer knows whether it promoted in this epoch.
-    if (view.is(Verdict.REBORN)
+    if (view.is(Verdict.STATE_LOST)
         || view.report(reign.primary()).filter(r -> hasFailed(r.server(), reign)).isPresent()) {
       return List.of(new Observation(agent, Observation.Seen.PROMOTION_FAILED, 0));
     }

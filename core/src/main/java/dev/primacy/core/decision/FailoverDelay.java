@@ -50,7 +50,7 @@ public final class FailoverDelay {
     if (state.operation() instanceof Operation.Promoting) {
       return Optional.empty(); // the delay of this failover is already over
     }
-    boolean mayWakeUp = !view.judgement().isExitReported() && !view.is(Verdict.REBORN);
+    boolean mayWakeUp = !view.judgement().isExitReported() && !view.is(Verdict.STATE_LOST);
     return view.suspectedSince()
         .filter(_ -> mayWakeUp)
         .flatMap(since -> rest(view, forSilence(state), since));

@@ -24,11 +24,17 @@ import java.util.TreeMap;
  * durability rule.
  *
  * @param blocker why writes would not continue without the old primary or an operator
- * @param gap how long writes would pause; empty with a blocker, or while the primary is not healthy
+ * @param takeover which nodes would take over; empty with a blocker, or while the primary is not
+ *     healthy
  * @param obstacles why a standby could not become primary; those without an entry could
  */
 public record FailoverReadiness(
-    Optional<Blocker> blocker, Optional<WriteGap> gap, SortedMap<NodeId, Obstacle> obstacles) {
+    Optional<Blocker> blocker,
+    Optional<ExpectedTakeover> takeover,
+    SortedMap<NodeId, Obstacle> obstacles) {
+
+  /** One WAL file. A busy standby is often so far behind, and needs less than a second for it. */
+  public static final long USUAL_LAG_BYTES = 16 << 20;
 
   /** Why writes would not continue by themselves. */
   public enum Blocker {
@@ -101,13 +107,15 @@ public record FailoverReadiness(
     if (best.isEmpty()) {
       return blocked(Blocker.EXCLUDED_NODE_AHEAD, obstacles);
     }
-    Optional<WriteGap> gap =
-        WriteGap.ofFailover(
+    ExpectedTakeover takeover =
+        ExpectedTakeover.ofFailover(
             view, best.get().node(), PrimaryChoiceResult.followers(view, best.get(), standbys));
-    return gap.isEmpty()
+    return takeover.followers().size() < takeover.required()
         ? blocked(Blocker.TOO_FEW_TO_ACKNOWLEDGE, obstacles)
         : new FailoverReadiness(
-            Optional.empty(), gap.filter(_ -> view.is(Verdict.HEALTHY)), obstacles);
+            Optional.empty(),
+            Optional.of(takeover).filter(_ -> view.is(Verdict.HEALTHY)),
+            obstacles);
   }
 
   private static FailoverReadiness blocked(Blocker blocker, SortedMap<NodeId, Obstacle> obstacles) {
@@ -129,15 +137,15 @@ public record FailoverReadiness(
   }
 
   /** Whether the standby streams, and has received about as much WAL as any other. */
-  static boolean keepsUp(ClusterView view, NodeId id) {
+  public static boolean keepsUp(ClusterView view, NodeId id) {
     if (view.runningPrimary().isEmpty()) {
-      return WriteGap.standby(view, id).filter(ObservedServer.Standby::receiving).isPresent();
+      return view.runningStandby(id).filter(ObservedServer.Standby::receiving).isPresent();
     }
     return stream(view, id)
         .filter(own ->
             view.state().nodes().ids().stream()
                 .flatMap(other -> stream(view, other).stream())
-                .allMatch(w -> w.flushed().bytesSince(own.flushed()) <= WriteGap.USUAL_LAG_BYTES))
+                .allMatch(w -> w.flushed().bytesSince(own.flushed()) <= USUAL_LAG_BYTES))
         .isPresent();
   }
 

@@ -2,8 +2,6 @@ package dev.primacy.core.decision;
 
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ServerFinding;
-import dev.primacy.core.node.ServerFinding.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -18,19 +16,20 @@ public final class LimitComparison {
 
   private LimitComparison() {}
 
+  /** A setting of a standby whose value is below the one that its primary has. */
+  public record TooLow(String name, long value, long needed, NodeId primary) {}
+
   /** Returns the settings that are too low on this node. There are none on a primary. */
-  public static List<ServerFinding> of(ClusterView view, NodeId standby) {
+  public static List<TooLow> of(ClusterView view, NodeId standby) {
     Optional<NodeId> primary = view.state().primary().filter(id -> !id.equals(standby));
     SortedMap<String, Long> own = limits(view, standby);
-    List<ServerFinding> lower = new ArrayList<>();
+    List<TooLow> lower = new ArrayList<>();
     primary.ifPresent(id ->
         limits(view, id)
             .forEach((name, needed) -> {
               long value = own.getOrDefault(name, needed);
               if (value < needed) {
-                lower.add(
-                    new ServerFinding(
-                        Kind.LOWER_THAN_PRIMARY, name, "" + value, "" + needed, id.name()));
+                lower.add(new TooLow(name, value, needed, id));
               }
             }));
     return List.copyOf(lower);
@@ -41,6 +40,6 @@ public final class LimitComparison {
   }
 
   private static SortedMap<String, Long> limits(AgentReport report) {
-    return report.facts().settings().limits();
+    return report.facts().limits();
   }
 }

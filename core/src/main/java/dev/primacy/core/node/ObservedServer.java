@@ -96,33 +96,8 @@ public sealed interface ObservedServer {
       Optional<Long> heardMillisAgo,
       Lsn replayed,
       Epoch marker,
-      boolean lacksWal,
-      ReplayPace pace)
+      boolean lacksWal)
       implements ObservedServer {
-
-    /** A standby whose replay is not measured. */
-    public Standby(
-        Position end,
-        Lineage lineage,
-        boolean settled,
-        Optional<Upstream> upstream,
-        boolean receiving,
-        Optional<Long> heardMillisAgo,
-        Lsn replayed,
-        Epoch marker,
-        boolean lacksWal) {
-      this(
-          end,
-          lineage,
-          settled,
-          upstream,
-          receiving,
-          heardMillisAgo,
-          replayed,
-          marker,
-          lacksWal,
-          ReplayPace.UNMEASURED);
-    }
 
     /** How many bytes of WAL the server has received and not replayed yet. */
     public long backlog() {
@@ -136,16 +111,7 @@ public sealed interface ObservedServer {
 
     Standby timeless() {
       return new Standby(
-          end,
-          lineage,
-          settled,
-          upstream,
-          receiving,
-          Optional.empty(),
-          replayed,
-          marker,
-          lacksWal,
-          pace);
+          end, lineage, settled, upstream, receiving, Optional.empty(), replayed, marker, lacksWal);
     }
   }
 
@@ -223,13 +189,9 @@ public sealed interface ObservedServer {
    */
   record Loaded(long rule, Lsn barrier) {}
 
-  /**
-   * One row of {@code pg_stat_replication}.
-   *
-   * @param lag the standby's delays, as PostgreSQL measures them
-   */
+  /** One row of {@code pg_stat_replication}. */
   record Walsender(
-      String applicationName, boolean streaming, Lsn written, Lsn flushed, Lsn replayed, Lag lag) {
+      String applicationName, boolean streaming, Lsn written, Lsn flushed, Lsn replayed) {
 
     /**
      * Whether the client is a server, which reports how far it has replayed. A program that only
@@ -240,15 +202,7 @@ public sealed interface ObservedServer {
     }
 
     public Walsender flushedUpTo(Lsn end) {
-      return new Walsender(applicationName, streaming, written, end, replayed, lag);
+      return new Walsender(applicationName, streaming, written, end, replayed);
     }
-  }
-
-  /**
-   * How long a standby takes to report that it has written, flushed and replayed recent WAL, in
-   * milliseconds. Each value is empty while the standby is idle and caught up.
-   */
-  record Lag(Optional<Long> write, Optional<Long> flush, Optional<Long> replay) {
-    public static final Lag NONE = new Lag(Optional.empty(), Optional.empty(), Optional.empty());
   }
 }

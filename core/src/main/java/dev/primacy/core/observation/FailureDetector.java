@@ -93,7 +93,7 @@ public final class FailureDetector {
       AgentReport report,
       Optional<MonoTime> suspectedSince) {
     if (!report.memory().vouchesFor(admission) || sight.isRestored()) {
-      return VerdictWithEvidence.of(Verdict.REBORN, byAgent(node, sight, Seen.MEMORY_LOST));
+      return VerdictWithEvidence.of(Verdict.STATE_LOST, byAgent(node, sight, Seen.MEMORY_LOST));
     }
     if (office.isAwaitedBy(report.server())) {
       return VerdictWithEvidence.of(Verdict.BECOMING_PRIMARY);

@@ -4,6 +4,7 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.cluster.Ranked;
 import dev.primacy.core.cluster.Verdict;
 import dev.primacy.core.decision.FailoverReadiness.Blocker;
 import dev.primacy.core.decision.FailoverReadiness.Obstacle;
@@ -11,10 +12,9 @@ import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.ServerSettings;
-import java.util.List;
+import dev.primacy.core.safeguard.Safeguards;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 final class FailoverReadinessTest {
@@ -67,14 +67,10 @@ final class FailoverReadinessTest {
 
   @Test
   void aStandbyWithLowerSettingsThanThePrimaryReplaysNoMoreWal() {
-    cluster.facts("a", f -> f.settings(connections(200)));
-    cluster.facts("b", f -> f.settings(connections(100)));
-    cluster.facts("c", f -> f.settings(connections(200)));
+    cluster.facts("a", f -> f.maxConnections(200));
+    cluster.facts("b", f -> f.maxConnections(100));
+    cluster.facts("c", f -> f.maxConnections(200));
     assertObstacle("b", Obstacle.SETTINGS_TOO_LOW);
-  }
-
-  private static ServerSettings connections(long most) {
-    return new ServerSettings(List.of(), new TreeMap<>(Map.of("max_connections", most)));
   }
 
   @Test
@@ -119,6 +115,18 @@ final class FailoverReadinessTest {
   @Test
   void nothingIsPromisedWhileThePrimarysAgentIsSilent() {
     cluster.silent("a", 60_000).given(v -> v.judged(Verdict.AGENT_SILENT));
-    assertThat(readiness().gap()).isEmpty();
+    assertThat(readiness().takeover()).isEmpty();
+  }
+
+  @Test
+  void theRankingNamesReplay() {
+    cluster.sees("b", StandbyBuilder.aStandby().at("1:1000000000").replayed(800_000_000).build());
+    cluster.sees("c", StandbyBuilder.aStandby().at("1:1000000000").build());
+    var candidates = FailoverCandidate.conceivable(cluster.view());
+    assertThat(
+            CandidateRanking.of(cluster.state(), candidates, Optional.empty(), Safeguards.ALL)
+                .ranking())
+        .extracting(Ranked::standing)
+        .containsExactly(Ranked.Standing.CHOSEN, Ranked.Standing.MORE_TO_REPLAY);
   }
 }

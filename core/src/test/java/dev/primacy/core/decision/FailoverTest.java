@@ -42,7 +42,7 @@ final class FailoverTest {
           the observers do not agree yet                  | SUSPECTED        | PRIMARY_SUSPECTED
           nothing is known of it                          | UNKNOWN          | PRIMARY_SUSPECTED
           its process is gone                             | CRASHED          | begin 2: a CRASHED
-          it vouches for nothing any more                 | REBORN           | begin 2: a REBORN
+          it vouches for nothing any more                 | STATE_LOST           | begin 2: a STATE_LOST
           it could not be promoted                        | PROMOTION_FAILED | begin 2: a PROMOTION_FAILED
           """)
   void beginsOnlyOnAVerdict(String why, Verdict verdict, String expected) {
@@ -266,7 +266,7 @@ final class FailoverTest {
             "PROMOTING"),
         arguments(
             "its agent lost its memory, and with it whether it was promoted",
-            chosen().given(v -> v.judged(Verdict.REBORN)),
+            chosen().given(v -> v.judged(Verdict.STATE_LOST)),
             failed),
         arguments(
             "it failed, and nobody else can be had",

@@ -5,11 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.given.ClusterBuilder;
-import dev.primacy.core.node.ServerFinding;
-import dev.primacy.core.node.ServerSettings;
-import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** Which standbys have less of something than their primary. */
@@ -21,9 +16,7 @@ final class LimitComparisonTest {
   void namesWhatIsLowerThanOnThePrimary() {
     ClusterView view = with(80, 50);
     assertThat(LimitComparison.of(view, new NodeId("b")))
-        .containsExactly(
-            new ServerFinding(
-                ServerFinding.Kind.LOWER_THAN_PRIMARY, "max_connections", "50", "80", "a"));
+        .containsExactly(new LimitComparison.TooLow("max_connections", 50, 80, new NodeId("a")));
     assertThat(LimitComparison.of(view, new NodeId("a"))).isEmpty();
   }
 
@@ -39,12 +32,8 @@ final class LimitComparisonTest {
 
   private ClusterView with(long primary, long standby) {
     return cluster
-        .facts("a", f -> f.settings(limits(primary)))
-        .facts("b", f -> f.settings(limits(standby)))
+        .facts("a", f -> f.maxConnections(primary))
+        .facts("b", f -> f.maxConnections(standby))
         .view();
-  }
-
-  private static ServerSettings limits(long connections) {
-    return new ServerSettings(List.of(), new TreeMap<>(Map.of("max_connections", connections)));
   }
 }

@@ -2,9 +2,10 @@ package dev.primacy.core.given;
 
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.ServerSettings;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** Builds what an agent finds on its local server; by default, a healthy detached standby. */
 public final class FactsBuilder {
@@ -18,7 +19,7 @@ public final class FactsBuilder {
   private boolean fsync = true;
   private ObservedServer server = StandbyBuilder.aStandby().build();
   private Optional<String> trouble = Optional.empty();
-  private ServerSettings settings = ServerSettings.UNKNOWN;
+  private final SortedMap<String, Long> limits = new TreeMap<>();
 
   private Optional<LocalFacts.Shutdown> shutdown = Optional.empty();
 
@@ -71,8 +72,8 @@ public final class FactsBuilder {
     return this;
   }
 
-  public FactsBuilder settings(ServerSettings known) {
-    settings = known;
+  public FactsBuilder maxConnections(long most) {
+    limits.put("max_connections", most);
     return this;
   }
 
@@ -83,8 +84,7 @@ public final class FactsBuilder {
 
   public LocalFacts build() {
     LocalFacts facts =
-        new LocalFacts(systemId, token, life, fsync, server, Optional.empty(), trouble)
-            .with(settings);
+        new LocalFacts(systemId, token, life, fsync, server, trouble).withLimits(limits);
     return shutdown.map(facts::with).orElse(facts);
   }
 }

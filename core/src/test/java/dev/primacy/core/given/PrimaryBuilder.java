@@ -72,25 +72,13 @@ public final class PrimaryBuilder {
   public PrimaryBuilder stranger(String applicationName, long flushed) {
     Lsn lsn = new Lsn(flushed);
     walsenders.put(
-        applicationName,
-        new ObservedServer.Walsender(
-            applicationName, true, lsn, lsn, Lsn.ZERO, ObservedServer.Lag.NONE));
+        applicationName, new ObservedServer.Walsender(applicationName, true, lsn, lsn, Lsn.ZERO));
     return this;
   }
 
   /** A standby is connected under this name, but still fetches older WAL. */
   public PrimaryBuilder catchingUp(String applicationName, long flushed) {
     return walsender(applicationName, flushed, false);
-  }
-
-  /** Sets the lag of the standby that streams under this name. */
-  public PrimaryBuilder lag(String applicationName, ObservedServer.Lag lag) {
-    walsenders.computeIfPresent(
-        applicationName,
-        (name, w) ->
-            new ObservedServer.Walsender(
-                name, w.streaming(), w.written(), w.flushed(), w.replayed(), lag));
-    return this;
   }
 
   public PrimaryBuilder noWalsender(String applicationName) {
@@ -101,9 +89,7 @@ public final class PrimaryBuilder {
   private PrimaryBuilder walsender(String applicationName, long flushed, boolean streaming) {
     Lsn lsn = new Lsn(flushed);
     walsenders.put(
-        applicationName,
-        new ObservedServer.Walsender(
-            applicationName, streaming, lsn, lsn, lsn, ObservedServer.Lag.NONE));
+        applicationName, new ObservedServer.Walsender(applicationName, streaming, lsn, lsn, lsn));
     return this;
   }
 

@@ -5,7 +5,6 @@ import dev.primacy.core.cluster.Lineage;
 import dev.primacy.core.cluster.Lsn;
 import dev.primacy.core.cluster.Position;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.ReplayPace;
 import java.util.List;
 import java.util.Optional;
 
@@ -21,7 +20,6 @@ public final class StandbyBuilder {
   private Optional<Lsn> replayed = Optional.empty();
   private Epoch marker = Epoch.NONE;
   private boolean lacksWal;
-  private ReplayPace pace = ReplayPace.UNMEASURED;
 
   private StandbyBuilder() {}
 
@@ -71,11 +69,6 @@ public final class StandbyBuilder {
     return this;
   }
 
-  public StandbyBuilder pace(ReplayPace measured) {
-    pace = measured;
-    return this;
-  }
-
   public StandbyBuilder marker(long epoch) {
     marker = new Epoch(epoch);
     return this;
@@ -97,7 +90,6 @@ public final class StandbyBuilder {
         heardMillisAgo,
         replayed.orElse(end.lsn()),
         marker,
-        lacksWal,
-        pace);
+        lacksWal);
   }
 }

@@ -22,7 +22,6 @@ final class RetriesTest {
           0,
           false,
           new ObservedServer.Absent(),
-          Optional.empty(),
           Optional.of("Clone: nobody answers"));
 
   private final Retries retries = new Retries();

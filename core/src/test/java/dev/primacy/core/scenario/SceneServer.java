@@ -138,7 +138,6 @@ final class SceneServer implements LocalServer {
         mode == Mode.DOWN ? 0 : life,
         true,
         server(),
-        Optional.empty(),
         trouble);
   }
 
@@ -200,7 +199,7 @@ final class SceneServer implements LocalServer {
       if (other.receiving && other.upstream.filter(u -> u.address().equals(address)).isPresent()) {
         Lsn end = other.wal.orElseThrow().end();
         String name = other.upstream.get().applicationName();
-        all.add(new ObservedServer.Walsender(name, true, end, end, end, ObservedServer.Lag.NONE));
+        all.add(new ObservedServer.Walsender(name, true, end, end, end));
       }
     }
     return all;

@@ -27,7 +27,7 @@ final class VerdictPoller implements AutoCloseable {
           Verdict.VERDICT_UNREACHABLE,
           Verdict.VERDICT_FROZEN,
           Verdict.VERDICT_STORAGE_HUNG,
-          Verdict.VERDICT_REBORN);
+          Verdict.VERDICT_STATE_LOST);
 
   private final LocalCluster cluster;
   private final Thread thread;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.ClusterStatus;
-import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.cluster.NodeId;
@@ -154,7 +153,9 @@ class HostFileIT {
         .atMost(RealCluster.SOON)
         .until(() -> {
           ClusterStatus status = cluster.status().orElseThrow().getClusters(0);
-          return status.getNodesList().stream().map(NodeStatus::getSettingsList).allMatch(wanted);
+          return status.getNodesList().stream()
+              .map(node -> node.getDetails().getFindingsList())
+              .allMatch(wanted);
         });
   }
 

@@ -71,7 +71,8 @@ class LateVolumeIT {
     nodes.forEach(node -> cluster.startAgent(node.id()));
     awaitNodes(
         "to miss their state files",
-        node -> node.getState().equals("newborn") && node.getTrouble().contains("mounted late"),
+        node ->
+            node.getState().equals("not_enrolled") && node.getTrouble().contains("mounted late"),
         nodes);
     for (PlannedNode node : nodes) {
       // What the agent has written meanwhile lies below the mount point.

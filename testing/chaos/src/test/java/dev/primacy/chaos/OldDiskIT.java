@@ -57,7 +57,7 @@ class OldDiskIT {
               RealCluster.SOON,
               status ->
                   status.getClustersCount() > 0
-                      && status.getClusters(0).getVerdict() == Verdict.VERDICT_REBORN);
+                      && status.getClusters(0).getVerdict() == Verdict.VERDICT_STATE_LOST);
       nodes().stream().filter(node -> !node.equals(host.id())).forEach(cluster::startAgent);
       CLUSTER.requireAllRows(writer);
     }

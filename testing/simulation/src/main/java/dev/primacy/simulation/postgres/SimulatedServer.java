@@ -119,7 +119,6 @@ public final class SimulatedServer implements LocalServer {
         instance == null || instance.isOrphaned() ? 0 : instance.life(),
         true,
         server(disk, instance),
-        Optional.empty(),
         trouble.or(() -> heldUp(disk, instance)));
   }
 
@@ -153,13 +152,7 @@ public final class SimulatedServer implements LocalServer {
 
   private LocalFacts nothing() {
     return new LocalFacts(
-        OptionalLong.empty(),
-        OptionalLong.empty(),
-        0,
-        false,
-        new ObservedServer.Absent(),
-        Optional.empty(),
-        trouble);
+        OptionalLong.empty(), OptionalLong.empty(), 0, false, new ObservedServer.Absent(), trouble);
   }
 
   private ObservedServer server(SimulatedDataDirectory disk, @Nullable SimulatedInstance instance) {
@@ -227,7 +220,7 @@ public final class SimulatedServer implements LocalServer {
 
   private static Walsender walsender(String name, boolean streaming, long flushed) {
     Lsn end = new Lsn(flushed);
-    return new Walsender(name, streaming, end, end, end, ObservedServer.Lag.NONE);
+    return new Walsender(name, streaming, end, end, end);
   }
 
   /** Returns a standby's position without an incomplete last record. */

@@ -1,56 +1,63 @@
-package dev.primacy.core.decision;
+package dev.primacy.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.v1.ReplayPace;
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.WriteGap;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.PromotionPriority;
-import dev.primacy.core.cluster.Ranked;
+import dev.primacy.core.decision.ExpectedTakeover;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;
-import dev.primacy.core.node.ReplayPace;
-import dev.primacy.core.safeguard.Safeguards;
-import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-final class WriteGapTest {
+final class WriteGapEstimateTest {
   private static final long MB = 1 << 20;
   private static final long END = 1000 * MB;
-  private static final ReplayPace SLOW =
-      new ReplayPace(OptionalLong.of(2 * MB), Duration.ZERO, false);
-  private static final ReplayPace DELAYED =
-      new ReplayPace(OptionalLong.empty(), Duration.ofSeconds(40), false);
+  private static final ReplayPace SLOW = ReplayPace.newBuilder().setBytesPerSecond(2 * MB).build();
+  private static final ReplayPace DELAYED = ReplayPace.newBuilder().setDelayMillis(40_000).build();
 
   private final ClusterBuilder cluster =
       ClusterBuilder.aCluster().withPrimary("a").withStandby("b");
-  private final Duration usual = gap().time();
+  private final Map<NodeId, ServerDetails> details = new HashMap<>();
+  private final long usual = gap().getMillis();
 
   private void standby(String name, long megabytes, ReplayPace pace) {
     if (!name.equals("b")) {
       cluster.withStandby(name);
     }
     cluster.sees(
-        name,
-        StandbyBuilder.aStandby().at("1:" + END).replayed(END - megabytes * MB).pace(pace).build());
+        name, StandbyBuilder.aStandby().at("1:" + END).replayed(END - megabytes * MB).build());
+    details.put(new NodeId(name), ServerDetails.newBuilder().setReplayPace(pace).build());
   }
 
   private WriteGap gap() {
-    return FailoverReadiness.of(cluster.view()).orElseThrow().gap().orElseThrow();
+    return ClusterStatusMapper.of(cluster.view(), Optional.empty(), details).getWriteGap();
+  }
+
+  private long millisOfSwitchover() {
+    return new WriteGapEstimate(cluster.view(), details)
+        .of(ExpectedTakeover.ofSwitchover(cluster.view(), new NodeId("b")))
+        .orElseThrow()
+        .getMillis();
   }
 
   private String said() {
     WriteGap gap = gap();
     return "to %s, %s for %s"
         .formatted(
-            gap.candidate(),
-            gap.unknown() ? "unknown" : gap.time().minus(usual).toSeconds() + " s",
-            gap.slowest().map(NodeId::name).orElse("nobody"));
+            gap.getCandidate(),
+            gap.getUnknown() ? "unknown" : (gap.getMillis() - usual) / 1000 + " s",
+            gap.getSlowest().isEmpty() ? "nobody" : gap.getSlowest());
   }
 
   @Test
   void theBacklogOfABusyStandbyAddsNothing() {
-    standby("c", 5, ReplayPace.UNMEASURED);
+    standby("c", 5, ReplayPace.getDefaultInstance());
     assertThat(said()).isEqualTo("to b, 0 s for nobody");
   }
 
@@ -79,7 +86,7 @@ final class WriteGapTest {
 
   @Test
   void muchWalWithoutAMeasuredSpeedTakesAnUnknownTime() {
-    standby("c", 180, new ReplayPace(OptionalLong.empty(), Duration.ZERO, true));
+    standby("c", 180, ReplayPace.newBuilder().setPaused(true).build());
     assertThat(said()).isEqualTo("to b, unknown for c");
   }
 
@@ -87,28 +94,14 @@ final class WriteGapTest {
   void theSecondOfTwoNodesWaitsOnlyForItself() {
     standby("b", 180, SLOW);
     assertThat(said()).isEqualTo("to b, 90 s for b");
-    assertThat(gap().required()).isZero();
+    assertThat(gap().getRequired()).isZero();
   }
 
   @Test
   void afterASwitchoverTheOldPrimaryAcknowledgesIfItMay() {
     standby("c", 1, DELAYED);
-    assertThat(WriteGap.ofSwitchover(cluster.view(), new NodeId("b")).orElseThrow().time())
-        .hasSeconds(1);
+    assertThat(millisOfSwitchover()).isEqualTo(1_000);
     cluster.neverAcknowledges("a");
-    assertThat(WriteGap.ofSwitchover(cluster.view(), new NodeId("b")).orElseThrow().time())
-        .hasSeconds(41);
-  }
-
-  @Test
-  void theRankingNamesReplay() {
-    standby("b", 180, SLOW);
-    standby("c", 0, SLOW);
-    var candidates = FailoverCandidate.conceivable(cluster.view());
-    assertThat(
-            CandidateRanking.of(cluster.state(), candidates, Optional.empty(), Safeguards.ALL)
-                .ranking())
-        .extracting(Ranked::standing)
-        .containsExactly(Ranked.Standing.CHOSEN, Ranked.Standing.MORE_TO_REPLAY);
+    assertThat(millisOfSwitchover()).isEqualTo(41_000);
   }
 }

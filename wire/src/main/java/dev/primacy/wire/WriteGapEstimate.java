@@ -1,0 +1,117 @@
+package dev.primacy.wire;
+
+import dev.primacy.api.v1.ReplayPace;
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.WriteGap;
+import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.decision.ClusterView;
+import dev.primacy.core.decision.ExpectedTakeover;
+import dev.primacy.core.decision.FailoverReadiness;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Estimates for how long no commit would be acknowledged if the primary changed now.
+ *
+ * <p>The new primary must replay all its WAL before it is promoted. Meanwhile the standbys replay
+ * theirs, because PostgreSQL connects to a new primary only after that. The first commit waits for
+ * the quickest of them.
+ */
+public final class WriteGapEstimate {
+
+  /** About how long a change of primary takes if nothing has to be replayed. */
+  private static final Duration PROMOTION = Duration.ofSeconds(1);
+
+  /** How long it takes until one node has done its part. */
+  private record Wait(NodeId node, Duration time, boolean unknown) {
+    static final Comparator<Wait> QUICKEST =
+        Comparator.comparing(Wait::unknown).thenComparing(Wait::time);
+
+    Wait atLeast(Duration least) {
+      return time.compareTo(least) < 0 ? new Wait(node, least, unknown) : this;
+    }
+  }
+
+  private final ClusterView view;
+  private final Map<NodeId, ServerDetails> details;
+
+  public WriteGapEstimate(ClusterView view, Map<NodeId, ServerDetails> details) {
+    this.view = view;
+    this.details = details;
+  }
+
+  /** Returns empty if too few standbys would be left to acknowledge a commit. */
+  public Optional<WriteGap> of(ExpectedTakeover takeover) {
+    NodeId candidate = takeover.candidate();
+    int required = takeover.required();
+    Wait promoted = replay(candidate); // a promotion ends a pause and a delay
+    Optional<Wait> followed =
+        required == 0
+            ? Optional.of(promoted)
+            : takeover.followers().stream()
+                .map(id -> follow(id, promoted))
+                .sorted(Wait.QUICKEST)
+                .skip(required - 1L)
+                .findFirst();
+    Optional<Wait> fallback =
+        view.state()
+            .policy()
+            .asyncFallback()
+            .waitWith(view.state().nodes().size() - 1)
+            .map(limit ->
+                new Wait(
+                    followed.map(Wait::node).orElse(candidate),
+                    promoted.time().plus(limit),
+                    false));
+    return Stream.concat(followed.stream(), fallback.stream())
+        .min(Wait.QUICKEST)
+        .map(acknowledged -> {
+          Wait last = Wait.QUICKEST.compare(acknowledged, promoted) > 0 ? acknowledged : promoted;
+          Duration time = acknowledged.atLeast(promoted.time()).time();
+          return WriteGap.newBuilder()
+              .setMillis(takeover.untilFenced().plus(PROMOTION).plus(time).toMillis())
+              .setUnknown(last.unknown())
+              .setCandidate(candidate.name())
+              .setSlowest(last.unknown() || time.isPositive() ? last.node().name() : "")
+              .setRequired(required)
+              .build();
+        });
+  }
+
+  private Wait replay(NodeId node) {
+    return view.runningStandby(node)
+        .map(s -> {
+          long speed = pace(node).getBytesPerSecond();
+          return speed > 0
+              ? new Wait(node, Duration.ofSeconds(s.backlog() / speed), false)
+              : new Wait(
+                  node,
+                  Duration.ZERO,
+                  pace(node).hasBytesPerSecond()
+                      || s.backlog() > FailoverReadiness.USUAL_LAG_BYTES);
+        })
+        .orElse(new Wait(node, Duration.ZERO, false));
+  }
+
+  private Wait follow(NodeId node, Wait promoted) {
+    Wait replay = replay(node);
+    return view.runningStandby(node)
+        .map(_ -> {
+          // The agent ends a pause only when there is a new primary.
+          Duration time =
+              pace(node).getPaused() ? promoted.time().plus(replay.time()) : replay.time();
+          // It is not known whether, and how fast, it would fetch the WAL that it lacks.
+          boolean lacksWal = !FailoverReadiness.keepsUp(view, node);
+          return new Wait(node, time, replay.unknown() || lacksWal)
+              .atLeast(Duration.ofMillis(pace(node).getDelayMillis()));
+        })
+        .orElse(replay);
+  }
+
+  private ReplayPace pace(NodeId node) {
+    return details.getOrDefault(node, ServerDetails.getDefaultInstance()).getReplayPace();
+  }
+}
