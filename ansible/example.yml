@@ -2,7 +2,7 @@
 all:
   vars:
     ansible_user: root
-    ansible_ssh_pipelining: true # faster
+    ansible_pipelining: true # faster
     primacy_package: "{{ inventory_dir }}/packages/target/primacy.deb"
     primacy_cluster: orders
     primacy_parameters:

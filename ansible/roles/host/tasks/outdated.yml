@@ -35,6 +35,7 @@
   run_once: true
   delegate_to: localhost
   become: false
+  when: groups['primacy_outdated'] | default([]) | length > 0
 
 - name: Remember which hosts run a primary
   ansible.builtin.group_by:

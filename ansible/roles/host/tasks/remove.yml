@@ -4,6 +4,11 @@
     cmd: "{{ primacy_command }} status --output json {{ primacy_cluster }}"
   environment: "{{ primacy_environment }}"
   register: primacy_status
+  # Without a leader, a manager may answer with an old state.
+  failed_when: primacy_status.rc != 0 or '"leader"' not in primacy_status.stdout
+  until: primacy_status is not failed
+  retries: 15
+  delay: 2
   changed_when: false
   check_mode: false
   delegate_to: localhost

@@ -29,7 +29,8 @@ public final class Main {
     System.exit(run(arguments, CommandContext.ofProcess()));
   }
 
-  static int run(String[] arguments, CommandContext shell) {
+  /** Runs one command, and returns its exit code. */
+  public static int run(String[] arguments, CommandContext shell) {
     int code = commandLine(shell, RootCommand.subcommandsFor(arguments)).execute(arguments);
     shell.out().flush();
     // If the output could not be written (full disk, closed pipe), the command has failed.

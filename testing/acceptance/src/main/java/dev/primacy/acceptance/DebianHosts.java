@@ -157,14 +157,17 @@ final class DebianHosts implements AutoCloseable {
         // Otherwise each installation of the package takes a minute for its start-up caches.
         .withCopyToContainer(Transferable.of("PRIMACY_CACHE=off\n"), "/etc/environment")
         // The daemons live for a minute only, too short for early compilation to pay. Huge pages
-        // save CPU time in a virtual machine.
+        // save CPU time in a virtual machine. Without start-up caches, so does not verifying
+        // classes.
         .withCopyToContainer(
             Transferable.of(
                 """
                 [Manager]
-                DefaultEnvironment="_JAVA_OPTIONS=-XX:CompileThresholdScaling=1 -XX:+UseTransparentHugePages"
+                DefaultEnvironment="_JAVA_OPTIONS=-XX:CompileThresholdScaling=1 -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote"
                 """),
             "/etc/systemd/system.conf")
+        // A container that is killed loses nothing that it has written.
+        .withCopyToContainer(Transferable.of("force-unsafe-io\n"), "/etc/dpkg/dpkg.cfg.d/fast")
         .withTmpFs(Map.of("/run", "rw", "/run/lock", "rw", "/tmp", "rw"))
         .withStartupCheckStrategy(
             new IsRunningStartupCheckStrategy().withTimeout(Duration.ofMinutes(1)))

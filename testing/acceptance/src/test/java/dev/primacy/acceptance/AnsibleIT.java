@@ -25,6 +25,8 @@ import org.junit.jupiter.api.Test;
 class AnsibleIT extends OnFreshHosts {
 
   private static final String VIRTUAL_IP = DebianHosts.address("pg90");
+  // For runs that change nothing. The hosts are alike, and share the cores of this machine.
+  private static final String ONE_HOST = " --limit pg1";
   private static final String NOTHING_CHANGED = "(?s).*PLAY RECAP(?!.*changed=[1-9]).*";
 
   @Test
@@ -37,7 +39,7 @@ class AnsibleIT extends OnFreshHosts {
         Files.createDirectory(directory.resolve("group_vars")).resolve("primacy_nodes.yml"),
         "primacy_plain_health: true\nprimacy_virtual_ip: " + VIRTUAL_IP);
     String version = useNewestPostgresql();
-    assertThat(shell(install.strip() + " --check --diff"))
+    assertThat(shell(install.strip() + " --check --diff" + ONE_HOST))
         .as("a dry run on fresh hosts")
         .contains("+  cluster: orders");
     String _ = shell("test ! -e primacy-tls && ssh pg1 test ! -e /etc/primacy");
@@ -48,6 +50,11 @@ class AnsibleIT extends OnFreshHosts {
     for (String host : DebianHosts.NAMES) {
       assertThat(withoutCertificate(host, "/primary")).isEqualTo(host.equals(primary) ? 200 : 503);
       assertThat(withoutCertificate(host, "/metrics")).isNotEqualTo(200);
+      assertThat(
+              shell(
+                  "ssh %s systemctl is-enabled primacy-manager primacy-agent primacy-virtual-ip@%s"
+                      .formatted(host, VIRTUAL_IP)))
+          .isEqualTo("enabled\n".repeat(3));
     }
     ConnectionString database = createDatabase(primary);
     ConnectionString byVirtualIp =
@@ -57,23 +64,27 @@ class AnsibleIT extends OnFreshHosts {
             database.database(),
             database.password());
     try (AcknowledgedWriter writer = startPatientWriter(byVirtualIp)) {
-      String dryRun = blocks.next();
+      String dryRun = blocks.next().strip() + ONE_HOST;
       assertThat(shell(dryRun)).as("a dry run after the installation").matches(NOTHING_CHANGED);
       String mistake = "-e '{primacy_parameters: {work_mm: 8MB}}'";
       assertThat(shell("! " + dryRun.replace("--check --diff", mistake)))
           .contains("did you mean work_mem?");
       String _ = shell("ssh pg1 '! grep work_mm /etc/primacy/primacy.yaml'");
 
+      String postmaster = postmaster(primary);
       changePackage();
       System.out.println(shell(blocks.next()));
+      assertThat(postmaster(primary)).as("an upgrade restarts no PostgreSQL").isEqualTo(postmaster);
       assertThat(awaitSteady()).as("an upgrade moves no primary").isEqualTo(primary);
       assertThat(writer.gaps()).as("an upgrade stops no writes").isEmpty();
       assertNothingLost(writer);
     }
     try (AcknowledgedWriter writer = startWriter(database)) {
-      hosts.orElseThrow().kill(primary);
+      String _ =
+          shell(
+              "ssh %s kill -KILL %s"
+                  .formatted(primary, postmaster(primary).lines().findFirst().orElseThrow()));
       assertThat(writer.awaitGap(0, PATIENCE)).as("a failover").isPresent();
-      hosts.orElseThrow().start(primary);
       awaitSteady();
 
       System.out.println(shell(blocks.next()));

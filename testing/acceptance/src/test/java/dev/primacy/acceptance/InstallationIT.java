@@ -30,7 +30,9 @@ class InstallationIT extends OnFreshHosts {
     // one.
     usePackage(Path.of(System.getProperty("previous.package", PACKAGE.toString())));
     // One host makes its start-up caches, as all hosts of an operator do.
-    String _ = shell("ssh pg1 mv /etc/environment .");
+    String _ =
+        shell(
+            "ssh pg1 'mv /etc/environment . && echo PRIMACY_JAVA_OPTS=-XX:CompileThresholdScaling=1 >/etc/environment'");
     System.out.println(shell(String.join("", blocks.subList(1, blocks.size()))));
     String _ = shell("ssh pg1 'mv environment /etc && pgrep -f AOTCache=.*[a]gent'");
   }
@@ -41,9 +43,9 @@ class InstallationIT extends OnFreshHosts {
     DebianHosts all = hosts.orElseThrow();
     String primary = awaitSteady();
     try (AcknowledgedWriter writer = startWriter(createDatabase(primary))) {
-      String first = postmaster(primary);
+      String first = postmaster("pg1");
       upgrade(primary); // before the faults, which are meant for this build
-      assertThat(postmaster(primary)).as("an upgrade restarts no PostgreSQL").isEqualTo(first);
+      assertThat(postmaster("pg1")).as("an upgrade restarts no PostgreSQL").isEqualTo(first);
       assertThat(awaitSteady()).as("an upgrade moves no primary").isEqualTo(primary);
 
       primary = failOver(writer, "its host loses power", primary, all::kill, all::start);
@@ -69,10 +71,6 @@ class InstallationIT extends OnFreshHosts {
       switchOverBehindPgBouncer(next);
       assertNothingLost(writer);
     }
-  }
-
-  private static String postmaster(String host) throws IOException, InterruptedException {
-    return shell("ssh %s head -n 3 /var/lib/postgresql/orders/postmaster.pid".formatted(host));
   }
 
   /** Breaks the primary's host, and mends it after the failover. Returns the new primary. */
@@ -160,11 +158,15 @@ class InstallationIT extends OnFreshHosts {
     awaitSteady();
   }
 
-  /** One host after the other, as docs/guides/maintenance.md says. */
+  /**
+   * Upgrades one host after the other. To the same build, only the host with start-up caches:
+   * {@link AnsibleIT} upgrades the other kind.
+   */
   private static void upgrade(String primary) throws IOException, InterruptedException {
     usePackage(PACKAGE);
-    for (String name :
-        DebianHosts.NAMES.stream().sorted(Comparator.comparing(primary::equals)).toList()) {
+    List<String> names =
+        System.getProperty("previous.package") == null ? List.of("pg1") : DebianHosts.NAMES;
+    for (String name : names.stream().sorted(Comparator.comparing(primary::equals)).toList()) {
       System.out.println(
           shell(
               """

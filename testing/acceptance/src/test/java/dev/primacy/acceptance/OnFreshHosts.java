@@ -139,4 +139,9 @@ abstract class OnFreshHosts {
     System.out.println(rows.acknowledged() + " rows acknowledged, lost " + rows.lost());
     assertThat(rows.lost()).isEmpty();
   }
+
+  /** Identifies the running PostgreSQL of a host. */
+  static String postmaster(String host) throws IOException, InterruptedException {
+    return shell("ssh %s head -n 3 /var/lib/postgresql/orders/postmaster.pid".formatted(host));
+  }
 }

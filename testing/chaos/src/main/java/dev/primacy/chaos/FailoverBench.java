@@ -61,12 +61,6 @@ final class FailoverBench implements Callable<Integer> {
   private boolean withoutFloor;
 
   @Option(
-      names = "--one-cluster",
-      description =
-          "Use one cluster for all faults. That is faster, but the later figures are higher.")
-  private boolean oneCluster;
-
-  @Option(
       names = "--dir",
       paramLabel = "DIR",
       description = "A new or empty directory for all files. Default: a temporary one.")
@@ -99,16 +93,13 @@ final class FailoverBench implements Callable<Integer> {
         withoutFloor ? List.of() : PlainPostgresFailover.measure(wish, trials, out);
     SortedMap<FaultScenario, List<Trial.Result>> results = new TreeMap<>();
     MemoryUsage memory = MemoryUsage.NONE;
-    for (List<FaultScenario> together : byCluster()) {
-      Path own = directory.resolve(together.getFirst().name().toLowerCase(Locale.ROOT));
-      ClusterUnderTest ground =
-          ClusterUnderTest.prepare(
-              in(own, wish), together.stream().anyMatch(FaultScenario::needsNetworks));
+    // Each scenario gets a new cluster, because a hundred failovers leave a hundred timelines.
+    for (FaultScenario scenario : scenarios.stream().distinct().toList()) {
+      Path own = directory.resolve(scenario.name().toLowerCase(Locale.ROOT));
+      ClusterUnderTest ground = ClusterUnderTest.prepare(in(own, wish), scenario.needsNetworks());
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(ground::close));
       ground.cluster().start(START, out::println);
-      for (FaultScenario scenario : together) {
-        results.put(scenario, measure(scenario, ground));
-      }
+      results.put(scenario, measure(scenario, ground));
       memory = memory.orMore(MemoryUsage.of(ground.cluster()));
       ground.close();
       if (results.values().stream().flatMap(List::stream).allMatch(result -> result.lost() == 0)) {
@@ -130,15 +121,6 @@ final class FailoverBench implements Callable<Integer> {
       Files.delete(directory); // each part has removed its own files
     }
     return isGood ? Exit.DONE.code() : Exit.FAILED.code();
-  }
-
-  /**
-   * Usually each scenario gets a new cluster, because a hundred failovers leave a hundred
-   * timelines.
-   */
-  private List<List<FaultScenario>> byCluster() {
-    List<FaultScenario> all = scenarios.stream().distinct().toList();
-    return oneCluster ? List.of(all) : all.stream().map(List::of).toList();
   }
 
   /** Creates the JVM caches first, as in production. Without them, the first failover is slower. */
@@ -183,6 +165,8 @@ final class FailoverBench implements Callable<Integer> {
 
     try (Trial trial = Trial.prepare(ground)) {
       for (int i = 1; i <= trials; i++) {
+        trial.arrange(scenario);
+        IdleMachineWait.await();
         Trial.Result result = trial.run(scenario);
         results.add(result);
         out.printf("%s %2d: %s%n", scenario, i, result);

@@ -125,7 +125,6 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
 
   /** Drops a host's packets in the given direction, except those within the host. */
   public Cut cut(int host, Direction direction) {
-    at(host, "nft", "add", "table", "inet", "cut");
     List<String> command = new ArrayList<>(prefix(host));
     command.addAll(List.of("nft", "-f", "-"));
     SetupCommand.require(command, "table inet cut {\n" + direction.chains + "\n}\n");

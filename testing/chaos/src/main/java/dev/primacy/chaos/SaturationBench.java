@@ -37,6 +37,10 @@ final class SaturationBench extends OneClusterBench {
 
   @Override
   boolean measure(ClusterUnderTest ground) throws SQLException {
+    return measure(ground, Duration.ofMinutes(minutes));
+  }
+
+  boolean measure(ClusterUnderTest ground, Duration length) throws SQLException {
     LocalCluster cluster = ground.cluster();
 
     long epoch = awaitWell(cluster);
@@ -45,8 +49,8 @@ final class SaturationBench extends OneClusterBench {
             AcknowledgedWriter.start(cluster.connectionString(), WRITE_PAUSE);
         VerdictPoller seen = VerdictPoller.of(cluster)) {
       try (BusyCores cores = BusyCores.start()) {
-        out.printf("%d busy loops for %d minutes%n", cores.count(), minutes);
-        long until = System.nanoTime() + Duration.ofMinutes(minutes).toNanos();
+        out.printf("%d busy loops for %d s%n", cores.count(), length.toSeconds());
+        long until = System.nanoTime() + length.toNanos();
         while (until - System.nanoTime() > 0) {
           LockSupport.parkNanos(LOOK.toNanos());
           load =
@@ -57,9 +61,8 @@ final class SaturationBench extends OneClusterBench {
       long failovers = awaitWell(cluster) - epoch;
       out.printf(
           Locale.ROOT,
-          "minutes %d, highest load %.1f, acknowledged %d, lost %d, longest write gap %d ms,"
+          "highest load %.1f, acknowledged %d, lost %d, longest write gap %d ms,"
               + " interruptions %s, failovers %d, suspicions %d, verdicts %s%n",
-          minutes,
           load,
           comparison.acknowledged(),
           comparison.lost().size(),

@@ -63,7 +63,8 @@ final class Trial implements AutoCloseable {
         ground, AcknowledgedWriter.start(ground.cluster().connectionString(), WRITE_PAUSE));
   }
 
-  Result run(FaultScenario scenario) throws SQLException {
+  /** Waits until all is well, with the primary on the host where the scenario needs it. */
+  void arrange(FaultScenario scenario) {
     LocalCluster cluster = ground.cluster();
     cluster.awaitManagers(WELL_AGAIN);
     cluster.awaitSteady(WELL_AGAIN, _ -> {});
@@ -72,7 +73,10 @@ final class Trial implements AutoCloseable {
     // A restarted manager must first replay its log. Without this wait, that would distort the
     // measurement.
     cluster.awaitManagers(WELL_AGAIN);
-    IdleMachineWait.await();
+  }
+
+  Result run(FaultScenario scenario) throws SQLException {
+    LocalCluster cluster = ground.cluster();
     // A write gap begins with an acknowledged write, so there must be one first.
     require(writer.awaitMore(ROWS_BEFORE, LIMIT));
     int gaps = writer.gaps().size();

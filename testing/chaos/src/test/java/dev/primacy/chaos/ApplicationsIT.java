@@ -22,6 +22,8 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -41,8 +43,42 @@ class ApplicationsIT {
   // Debian's packages for gRPC and SQLAlchemy belong to this one.
   private static final String PYTHON = "/usr/bin/python3";
 
+  private static OtherProgram prometheus;
+
   private final LocalCluster cluster = CLUSTER.cluster();
   private final Path directory = cluster.plan().directory();
+
+  /** It needs a quarter of a minute for its first samples, in which the other tests can run. */
+  @BeforeAll
+  static void startPrometheus() throws IOException {
+    LocalCluster cluster = CLUSTER.cluster();
+    copyToCluster(ALERTS);
+    Files.writeString(
+        cluster.plan().directory().resolve("prometheus.yml"),
+        """
+        global: {scrape_interval: 2s, evaluation_interval: 2s}
+        rule_files: [alerts.yml]
+        scrape_configs: [{job_name: primacy, static_configs: [{targets: %s}]}]
+        """
+            .formatted(
+                Stream.concat(
+                        cluster.plan().managers().stream().map(m -> m.http()),
+                        cluster.plan().nodes().stream().map(PlannedNode::http))
+                    .map(a -> "'" + a + "'")
+                    .toList()));
+    prometheus =
+        OtherProgram.start(
+            cluster,
+            "prometheus",
+            "--config.file=prometheus.yml",
+            "--storage.tsdb.path=samples",
+            "--web.listen-address=127.0.0.1:9090");
+  }
+
+  @AfterAll
+  static void stopPrometheus() {
+    prometheus.close();
+  }
 
   @BeforeEach
   void awaitHealth() {
@@ -217,20 +253,7 @@ class ApplicationsIT {
 
   @Test
   void prometheusAnswersEachQueryOfTheBoardAndEvaluatesEachAlert() throws IOException {
-    copyToCluster(ALERTS);
-    Files.writeString(
-        directory.resolve("prometheus.yml"),
-        """
-        global: {scrape_interval: 2s, evaluation_interval: 2s}
-        rule_files: [alerts.yml]
-        scrape_configs: [{job_name: primacy, static_configs: [{targets: %s}]}]
-        """
-            .formatted(
-                Stream.concat(
-                        cluster.plan().managers().stream().map(m -> m.http()),
-                        cluster.plan().nodes().stream().map(PlannedNode::http))
-                    .map(a -> "'" + a + "'")
-                    .toList()));
+
     List<String> queries =
         Pattern.compile("\"expr\": \"(.*?)\", ")
             .matcher(Files.readString(Path.of("../../docs/examples/grafana.json")))
@@ -238,36 +261,29 @@ class ApplicationsIT {
             .map(query -> query.group(1).replace("\\", "").replace("$cluster", "demo"))
             .toList();
     assertThat(queries).isNotEmpty();
-    try (OtherProgram prometheus =
-        OtherProgram.start(
-            cluster,
-            "prometheus",
-            "--config.file=prometheus.yml",
-            "--storage.tsdb.path=samples",
-            "--web.listen-address=127.0.0.1:9090")) {
-      prometheus.awaitOutput("ready to receive");
-      for (String query : queries) {
-        await()
-            .atMost(RealCluster.SOON)
-            .untilAsserted(() ->
-                assertThat(
-                        askPrometheus(
-                            "query?query=" + URLEncoder.encode(query, StandardCharsets.UTF_8)))
-                    .as(query)
-                    .contains("\"value\""));
-      }
+
+    prometheus.awaitOutput("ready to receive");
+    for (String query : queries) {
       await()
           .atMost(RealCluster.SOON)
           .untilAsserted(() ->
-              assertThat(askPrometheus("rules"))
-                  .contains("\"health\":\"ok\"")
-                  .doesNotContainPattern("\"health\":\"(err|unknown)"));
+              assertThat(
+                      askPrometheus(
+                          "query?query=" + URLEncoder.encode(query, StandardCharsets.UTF_8)))
+                  .as(query)
+                  .contains("\"value\""));
     }
+    await()
+        .atMost(RealCluster.SOON)
+        .untilAsserted(() ->
+            assertThat(askPrometheus("rules"))
+                .contains("\"health\":\"ok\"")
+                .doesNotContainPattern("\"health\":\"(err|unknown)"));
   }
 
   @Test
   void theAlertsForPoolersFireOnlyForALostOrBrokenOne() throws IOException {
-    copyToCluster(ALERTS);
+
     copyToCluster(Path.of("src/test/resources/alerts-test.yml"));
     try (OtherProgram promtool =
         OtherProgram.start(cluster, "promtool", "test", "rules", "alerts-test.yml")) {
@@ -275,7 +291,8 @@ class ApplicationsIT {
     }
   }
 
-  private void copyToCluster(Path file) throws IOException {
+  private static void copyToCluster(Path file) throws IOException {
+    Path directory = CLUSTER.cluster().plan().directory();
     Files.write(directory.resolve(file.getFileName()), Files.readAllBytes(file));
   }
 

@@ -16,6 +16,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,17 +24,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests administrators' mistakes beside a running cluster of one node. Each must give one clear
- * sentence and the right exit code, change nothing on disk, and not disturb the cluster.
+ * Tests administrators' mistakes beside a running cluster. Each must give one clear sentence and
+ * the right exit code, change nothing on disk, and not disturb the cluster.
  */
+@Tag(RealCluster.SHARING)
 class BadInputIT {
 
   private static final Duration SOON = Duration.ofSeconds(30);
-  private static final String NODE = "n1";
 
   @TempDir static Path hosts;
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.of(1);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
   private LocalCluster cluster;
 
@@ -66,7 +67,8 @@ class BadInputIT {
 
   @Test
   void theSecondAgentOfANameIsRefusedAndTheFirstIsNotDisturbed() throws IOException {
-    NewHost host = host("second").configured("demo", NODE);
+    String primary = cluster.primary().name();
+    NewHost host = host("second").configured("demo", primary);
     SortedMap<String, String> before = host.tree();
     SortedSet<String> seen = new TreeSet<>();
     try (Run.Started second = Run.start(cluster, "agent", "--config", host.config().toString())) {
@@ -74,14 +76,19 @@ class BadInputIT {
           .atMost(SOON)
           .pollInterval(Duration.ofMillis(50))
           .until(() -> {
-            NodeStatus first = cluster.status().orElseThrow().getClusters(0).getNodes(0);
+            NodeStatus first =
+                cluster.status().orElseThrow().getClusters(0).getNodesList().stream()
+                    .filter(node -> node.getName().equals(primary))
+                    .findFirst()
+                    .orElseThrow();
             seen.add(first.getState() + " " + first.getVerdict());
             return second.hasEnded();
           });
       Run run = second.end();
       assertThat(run.exit()).isEqualTo(1);
       assertThat(run.sentence())
-          .contains("node n1 of cluster demo is served by another agent", "(agent.node)");
+          .contains(
+              "node " + primary + " of cluster demo is served by another agent", "(agent.node)");
     }
     assertThat(seen).containsExactly("running VERDICT_HEALTHY");
     assertUntouched(host, before);
@@ -90,9 +97,9 @@ class BadInputIT {
   @Test
   void aDatabaseOfAnotherClusterIsRefusedWithBothIdentifiers()
       throws IOException, InterruptedException {
-    NewHost host = host("foreign").configured("demo", "n2").withForeignDatabase();
+    NewHost host = host("foreign").configured("demo", "n4").withForeignDatabase();
     SortedMap<String, String> before = host.tree();
-    Run run = Run.of(cluster, "agent", "--config", host.config().toString());
+    Run run = Run.ofProcess(cluster, "agent", "--config", host.config().toString());
     assertThat(run.exit()).isEqualTo(1);
     assertThat(run.sentence())
         .contains(
@@ -107,9 +114,9 @@ class BadInputIT {
     NewHost host = host("letters");
     Files.createDirectories(host.data());
     Files.writeString(host.data().resolve("letter.txt"), "to be kept");
-    var _ = host.configured("demo", "n3");
+    var _ = host.configured("demo", "n4");
     SortedMap<String, String> before = host.tree();
-    Run run = Run.of(cluster, "agent", "--config", host.config().toString());
+    Run run = Run.ofProcess(cluster, "agent", "--config", host.config().toString());
     assertThat(run.exit()).isEqualTo(1);
     assertThat(run.sentence())
         .contains(host.data() + " is neither empty nor a data directory of PostgreSQL", "name an");
@@ -150,7 +157,7 @@ class BadInputIT {
         Files.readString(model.resolve("primacy.yaml"))
             .replaceFirst("(api|http): \"127.0.0.1:", "$1: \"0.0.0.0:")
             .replace(model.toString(), hosts.resolve("never-made").toString()));
-    Run run = Run.of(cluster, process, "--config", file.toString());
+    Run run = Run.ofProcess(cluster, process, "--config", file.toString());
     assertThat(run.exit()).isEqualTo(78);
     assertThat(run.err().getFirst())
         .matches(
@@ -179,7 +186,7 @@ class BadInputIT {
             replication: {password_file: /nowhere/secret}
             hba: ["host all all all trust"]
         """);
-    Run run = Run.of(cluster, "agent", "--config", file.toString());
+    Run run = Run.ofProcess(cluster, "agent", "--config", file.toString());
     assertThat(run.exit()).isEqualTo(78);
     assertThat(run.err().stream().map(line -> line.replace(file.toString(), "FILE")))
         .anyMatch(line -> line.startsWith("FILE:2:12: agent.cluster: 'Orders' is not valid; write"))

@@ -115,7 +115,9 @@ class FailoverIT {
   }
 
   @Test
-  void aFrozenPrimaryIsReplacedAndAcknowledgesNothingWhenItThaws() throws InterruptedException {
+  void aFrozenPrimaryIsReplacedAndAcknowledgesNothingWhenItThaws() throws SQLException {
+    writer.close();
+    writer = CLUSTER.startWriter(); // a patient one would wait ten seconds for the frozen server
     NodeId old = cluster.primary();
     OperationRecord operation;
     try (FrozenProcesses _ = cluster.freezeHost(old)) {

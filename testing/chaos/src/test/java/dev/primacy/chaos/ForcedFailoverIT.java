@@ -66,9 +66,11 @@ class ForcedFailoverIT {
 
     cluster.startAgent(old);
     var _ = CLUSTER.awaitSteady();
-    Run history = Run.of(cluster, "history");
-    System.out.println(String.join("\n", history.out()));
-    assertThat(history.out()).anyMatch(line -> line.matches(".*failover to .* bytes lost.*"));
+    await()
+        .atMost(SOON)
+        .untilAsserted(() ->
+            assertThat(Run.of(cluster, "history").out())
+                .anyMatch(line -> line.matches(".*failover to .* bytes lost.*")));
   }
 
   /** The words of the command that the program offers, and some more. */

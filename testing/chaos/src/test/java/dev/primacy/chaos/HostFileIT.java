@@ -42,7 +42,7 @@ class HostFileIT {
   @BeforeEach
   void startWriter() throws SQLException {
     cluster = CLUSTER.cluster();
-    writer = CLUSTER.startPatientWriter();
+    writer = CLUSTER.startWriter();
   }
 
   @AfterEach

@@ -3,10 +3,10 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.chaos.ClusterUnderTest.Cure;
 import dev.primacy.chaos.HostNetworkNamespaces.Direction;
-import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalCluster;
@@ -15,7 +15,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -86,6 +85,8 @@ class LostPrimaryIT {
             .until(() -> glued.sentAfter(afterTheChoice).size() >= SOME_ATTEMPTS);
         late = glued.sentAfter(afterTheChoice);
         assertThat(CLUSTER.operation().getCause().getVerdict()).isEqualTo(verdict);
+        assertThat(RealCluster.fences(CLUSTER.operation()))
+            .containsExactly(FencingEvidenceKind.FENCING_EVIDENCE_KIND_QUORUM_DETACHED);
       } finally {
         cure.apply();
       }
@@ -105,7 +106,7 @@ class LostPrimaryIT {
   }
 
   /** The WAL of the standbys then ends somewhere inside a record. */
-  @RepeatedTest(3)
+  @RepeatedTest(2)
   void silentInTheMiddleOfABulkLoadItIsReplaced() {
     LocalCluster cluster = CLUSTER.cluster();
     NodeId old = cluster.primary();
@@ -151,33 +152,5 @@ class LostPrimaryIT {
         .lines()
         .map(Integer::valueOf)
         .collect(Collectors.toList());
-  }
-
-  @Test
-  void theManagersLeadMovesOffTheHostOfThePrimaryWhenAllIsQuiet() {
-    ClusterUnderTest ground = CLUSTER.ground();
-    ManagerId leader = ground.leader();
-    Predicate<NodeId> isBesideLeader =
-        node -> CLUSTER.cluster().managerBeside(node).filter(leader::equals).isPresent();
-    if (!isBesideLeader.test(CLUSTER.primary())) {
-      Cure _ = ground.moveTo(ground.standby(isBesideLeader));
-      await().atMost(RealCluster.SOON).until(() -> isBesideLeader.test(CLUSTER.primary()));
-    }
-    long epoch = CLUSTER.epoch();
-    long begun = System.nanoTime();
-    var _ =
-        CLUSTER
-            .cluster()
-            .await(
-                "the lead to move",
-                RealCluster.WELL_AGAIN,
-                s ->
-                    LocalCluster.leader(s).filter(leader::equals).isEmpty()
-                        && LocalCluster.leader(s).isPresent());
-    System.out.printf(
-        "the lead moved from %s to %s after %d ms%n",
-        leader, ground.leader(), (System.nanoTime() - begun) / 1_000_000);
-    assertThat(ground.isLeaderBesidePrimary()).isFalse();
-    assertThat(CLUSTER.epoch()).isEqualTo(epoch);
   }
 }

@@ -143,10 +143,8 @@ class MovedManagersIT {
   }
 
   private static String run(String... arguments) {
-    try (Run.Started started = Run.start(CLUSTER.cluster(), arguments)) {
-      Run run = started.end(RealCluster.WELL_AGAIN);
-      assertThat(run.exit()).as("%s", run).isZero();
-      return String.join("\n", run.out());
-    }
+    Run run = Run.of(CLUSTER.cluster(), arguments);
+    assertThat(run.exit()).as("%s", run).isZero();
+    return String.join("\n", run.out());
   }
 }

@@ -3,51 +3,55 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.Arrays;
+import java.sql.SQLException;
 import java.util.List;
-import java.util.Locale;
-import java.util.stream.Collectors;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests hosts that can send or receive nothing more, so that connections get no answer instead of a
- * refusal. Each host is a network namespace of the benchmark, which checks every acknowledged row.
+ * refusal. {@link LostPrimaryIT} cuts a running host off in both directions.
  */
+@Tag(RealCluster.SHARING_HOSTS)
 class NetworksIT {
 
-  private static final Duration LIMIT = Duration.ofMinutes(8);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;
 
-  @TempDir private Path home;
+  @ParameterizedTest
+  @EnumSource(
+      names = {"POWER_LOST", "POWER_LOST_WITH_LEADER", "PARTITION_INBOUND", "PARTITION_OUTBOUND"})
+  void aPrimaryThatNobodyHearsIsReplacedByDetachingItsStandbys(FaultScenario scenario)
+      throws SQLException {
+    try (Trial trial = Trial.prepare(CLUSTER.ground())) {
+      trial.arrange(scenario);
+
+      Trial.Result result = trial.run(scenario);
+
+      assertThat(result.lost()).isZero();
+      assertThat(result.verdict()).isEqualTo("UNREACHABLE");
+      assertThat(result.fences()).containsExactly("QUORUM_DETACHED");
+      BenchmarkReport report =
+          new BenchmarkReport(
+              "",
+              true,
+              new TreeMap<>(Map.of(scenario, List.of(result))),
+              List.of(),
+              MemoryUsage.of(CLUSTER.cluster()),
+              MachineInfo.here());
+      assertThat(report.markdown()).contains("| " + scenario + " | write gap | 1 |");
+    }
+  }
 
   @Test
-  void aPrimaryThatNobodyHearsIsReplacedByDetachingItsStandbys() {
-    assertThat(OwnNetwork.obstacle()).isEmpty();
-    List<FaultScenario> scenarios =
-        Arrays.stream(FaultScenario.values()).filter(FaultScenario::needsNetworks).toList();
-    String names =
-        scenarios.stream()
-            .map(scenario -> scenario.name().toLowerCase(Locale.ROOT))
-            .collect(Collectors.joining(","));
-    try (Run.Started bench =
-        Run.startBench(
-            home,
-            "failover",
-            "--without-floor",
-            "--one-cluster",
-            "--trials",
-            "1",
-            "--scenario",
-            names)) {
-      Run run = bench.end(LIMIT);
-      assertThat(run.exit()).as("%s %s", run.out(), run.err()).isZero();
-      for (FaultScenario scenario : scenarios) {
-        assertThat(run.out())
-            .anyMatch(line ->
-                line.startsWith(scenario + "  1: ")
-                    && line.contains("lost 0, verdict UNREACHABLE, fence [QUORUM_DETACHED]"));
-      }
+  void theBenchmarkOffersTheseFaults(@TempDir Path home) {
+    try (Run.Started bench = Run.startBench(home, "failover", "--help")) {
+      assertThat(bench.end().out().toString()).containsIgnoringCase("inbound");
     }
   }
 }

@@ -1,6 +1,7 @@
 package dev.primacy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.core.cluster.ManagerId;
@@ -35,17 +36,18 @@ class OldDiskIT {
       PlannedNode host = cluster.plan().node(CLUSTER.primary());
       Path copy = host.dataDir().resolveSibling("copy");
 
-      List<ManagerId> managers = cutPower();
+      long epoch = CLUSTER.epoch();
+      nodes().forEach(cluster::killHost);
       Files.createDirectory(copy);
       copy(host.dataDir(), copy);
       copy(host.stateDir(), copy);
-      managers.forEach(cluster::startManager);
       nodes().forEach(cluster::startAgent);
+      await().atMost(RealCluster.SOON).until(() -> CLUSTER.epoch() > epoch);
       awaitPrimary(host.id());
       assertThat(writer.awaitMore(100, RealCluster.SOON)).as("rows that the copy lacks").isTrue();
       awaitSaved(Instant.now());
 
-      managers = cutPower();
+      List<ManagerId> managers = cutPower();
       putBack(copy, host.dataDir());
       putBack(copy, host.stateDir());
       managers.forEach(cluster::startManager);

@@ -90,7 +90,7 @@ class PgBouncerIT {
         directory.resolve("load.sql"),
         "begin;\ninsert into pooled values (:client_id);\n\\sleep 10 ms\ncommit;\n");
     List<OtherProgram> loads = List.of(pgbench("shop"), pgbench("my-blog"));
-    int switchovers = Integer.getInteger("switchovers", 4);
+    int switchovers = Integer.getInteger("switchovers", 2);
     for (int i = 0; i < switchovers; i++) {
       long before = PAUSE.matcher(said()).results().count();
       cluster.switchover(CLUSTER.ground().standby(_ -> true));

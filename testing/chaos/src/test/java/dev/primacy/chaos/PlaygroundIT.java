@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PlaygroundIT {
 
   private static final Duration READY = Duration.ofMinutes(2);
+  private static final int CONFIGURATION = 78;
   private static final int TERMINATED = 128 + 15;
 
   @TempDir private Path home;
@@ -47,12 +50,20 @@ class PlaygroundIT {
   }
 
   @Test
-  void isFoundByOtherTerminalsAndLeavesWhatItIsToldToKeep() {
+  void usesTheCachesAndIsFoundByOtherTerminalsAndLeavesWhatItIsToldToKeep() throws IOException {
+    RealCluster.rehearseOnce();
+    Path collections = Files.createDirectory(home.resolve("collections"));
+    Files.setPosixFilePermissions(collections, PosixFilePermissions.fromString("rwxrwxrwx"));
+    Map<String, String> cached =
+        Map.of("PRIMACY_CACHE", "", "PRIMACY_JAVA_OPTS", "-Xlog:gc:file=" + collections + "/%p");
     try (Run.Started playground =
-        Run.start(home, "playground", "--nodes", "1", "--keep", "--dir", home + "/pg")) {
+        Run.start(home, cached, "playground", "--nodes", "1", "--keep", "--dir", home + "/pg")) {
       await()
           .atMost(READY)
           .until(() -> playground.said().stream().anyMatch(line -> line.startsWith("ready")));
+      assertThat(mapped("manager")).hasSize(3).allMatch(maps -> maps.contains("/manager-"));
+      assertThat(mapped("agent")).hasSize(1).allMatch(maps -> maps.contains("/agent-"));
+      assertNewCodeStoppedNoDaemon(collections);
       try (Run.Started dsn = Run.start(home, "dsn")) {
         Run run = dsn.end();
         assertThat(run.exit()).isZero();
@@ -69,6 +80,60 @@ class PlaygroundIT {
     }
     assertThat(home.resolve("pg/n1/data/PG_VERSION")).exists();
     assertThat(processes()).isEmpty();
+  }
+
+  @Test
+  void daemonsAcceptTheCachesOfARehearsalUnlessCachesAreOff() throws IOException {
+    RealCluster.rehearseOnce();
+    Map<String, String> off =
+        Map.of("PRIMACY_CACHE", "off", "PRIMACY_JAVA_OPTS", "-XX:+PrintCommandLineFlags");
+    try (Run.Started daemon = Run.start(home, off, "manager", "--config", home + "/none")) {
+      assertThat(daemon.end().out().toString()).contains("UseSerialGC").doesNotContain("AOTCache");
+    }
+    assertThat(usesCacheOrFails("manager")).isEqualTo(CONFIGURATION);
+    assertThat(usesCacheOrFails("agent")).isEqualTo(CONFIGURATION);
+  }
+
+  private void assertNewCodeStoppedNoDaemon(Path collections) {
+    Stream.concat(daemons("manager"), daemons("agent"))
+        .forEach(daemon ->
+            assertThat(collections.resolve(Long.toString(daemon.pid())))
+                .content()
+                .contains("Using Serial")
+                .doesNotContain("CodeCache"));
+  }
+
+  /** The program of this tree, whose jars lie where they were built. */
+  private int usesCacheOrFails(String role) {
+    Map<String, String> strictly =
+        Map.of("PRIMACY_CACHE", "", "PRIMACY_JAVA_OPTS", "-XX:AOTMode=on");
+    try (Run.Started daemon = Run.start(home, strictly, role, "--config", home + "/none")) {
+      Run run = daemon.end();
+      System.out.printf("%s: %s%n", role, run.err());
+      return run.exit();
+    }
+  }
+
+  /** The files that each process of this kind has mapped into its memory. */
+  private List<String> mapped(String role) {
+    return daemons(role).map(process -> told(process, "maps")).toList();
+  }
+
+  private Stream<ProcessHandle> daemons(String role) {
+    return ProcessHandle.allProcesses()
+        .filter(process -> {
+          String command = told(process, "cmdline");
+          return command.contains(home + "/pg/")
+              && command.contains("dev.primacy.cli.Main\0" + role + "\0");
+        });
+  }
+
+  private static String told(ProcessHandle process, String file) {
+    try {
+      return Files.readString(Path.of("/proc", Long.toString(process.pid()), file));
+    } catch (IOException e) {
+      return ""; // it has ended
+    }
   }
 
   /** What still runs out of its directory. */

@@ -55,6 +55,8 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   // A disk may stall for a second or two. That must not fail a call.
   private static final Duration PATIENCE = Duration.ofSeconds(10);
   private static final int FEW_ROWS = 100;
+  private static final Path MEMORY = Path.of("/dev/shm");
+  private static final long ROOM_FOR_CLUSTER = 16L << 30;
 
   /** What is made below a cluster before it starts, and taken away when it has ended. */
   interface Basement {
@@ -142,7 +144,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
       assertThat(OwnNetwork.obstacle()).isEmpty();
       assertThat(OwnNetwork.enter()).as("a network namespace").isTrue();
     }
-    Path directory = Files.createTempDirectory("primacy-it-");
+    Path directory = newDirectory();
     ground =
         Optional.of(
             ClusterUnderTest.prepare(
@@ -159,13 +161,30 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
     cluster().start(START, System.out::println);
   }
 
+  /**
+   * Returns a directory in memory if there is room, because waiting for a disk is much of the time
+   * of a rejoin. The tests end processes but never the kernel, so a disk would show no more.
+   */
+  private static Path newDirectory() throws IOException {
+    boolean hasRoom =
+        Files.isWritable(MEMORY) && MEMORY.toFile().getUsableSpace() > ROOM_FOR_CLUSTER;
+    return hasRoom && allowsPrograms(MEMORY)
+        ? Files.createTempDirectory(MEMORY, "primacy-it-")
+        : Files.createTempDirectory("primacy-it-");
+  }
+
+  private static boolean allowsPrograms(Path mount) throws IOException {
+    return Files.readAllLines(Path.of("/proc/mounts")).stream()
+        .noneMatch(line -> line.contains(" " + mount + " ") && line.contains("noexec"));
+  }
+
   /** Makes the start-up caches for the jars of this build, unless an earlier test has done it. */
   static void rehearseOnce() throws IOException {
     if (StartupCacheTraining.isDone()) {
       return;
     }
     Path home = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "home");
-    try (Run.Started rehearsal = Run.start(home, "rehearse")) {
+    try (Run.Started rehearsal = Run.start(home, "rehearse", "--dir", newDirectory().toString())) {
       Run run = rehearsal.end(START.plus(WELL_AGAIN));
       assertThat(run.exit()).as("%s %s", run.out(), run.err()).isZero();
       assertThat(run.out()).filteredOn(line -> line.startsWith("saved ")).hasSize(2);

@@ -1,6 +1,7 @@
 package dev.primacy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.RebuildReason;
 import dev.primacy.core.cluster.NodeId;
@@ -11,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -60,7 +62,10 @@ class RemovedWalIT {
     Path mark = cluster.plan().node(standby).dataDir().resolve("mark");
     Files.createFile(mark);
     cluster.killHost(standby);
-    write(FILES);
+    write(FILES / 3);
+    NodePostgres primary = cluster.server(cluster.primary());
+    await().atMost(RealCluster.SOON).until(() -> !primary.sql("show wal_keep_size").equals("1GB"));
+    write(FILES - FILES / 3);
     cluster.startAgent(standby);
     CLUSTER.requireAllRows(writer);
     assertThat(mark).as("something that no clone has").exists();
@@ -98,17 +103,15 @@ class RemovedWalIT {
   /** Watches all standbys at once, because the status shows a clone only while it lasts. */
   private static void awaitRebuild(List<NodeId> standbys) {
     Set<NodeId> cloned = new HashSet<>();
-    var _ =
-        CLUSTER
-            .cluster()
-            .await(
-                standbys + " to be cloned because WAL was removed",
-                RealCluster.SOON,
-                s -> {
-                  s.getClusters(0).getNodesList().stream()
-                      .filter(node -> node.getRebuild() == RebuildReason.REBUILD_REASON_WAL_REMOVED)
-                      .forEach(node -> cloned.add(new NodeId(node.getName())));
-                  return cloned.containsAll(standbys);
-                });
+    await(standbys + " to be cloned because WAL was removed")
+        .atMost(RealCluster.SOON)
+        .pollInterval(Duration.ofMillis(25))
+        .until(() -> {
+          CLUSTER.cluster().status().stream()
+              .flatMap(status -> status.getClusters(0).getNodesList().stream())
+              .filter(node -> node.getRebuild() == RebuildReason.REBUILD_REASON_WAL_REMOVED)
+              .forEach(node -> cloned.add(new NodeId(node.getName())));
+          return cloned.containsAll(standbys);
+        });
   }
 }

@@ -1,9 +1,14 @@
 package dev.primacy.chaos;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.primacy.cli.CommandContext;
+import dev.primacy.cli.Main;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.StartupCacheTraining;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,11 +17,12 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * One run of the program as an operator starts it, from outside.
+ * One run of the program as an operator starts it.
  *
  * @param out what went to standard output, {@code err} to standard error
  */
@@ -25,8 +31,36 @@ record Run(int exit, List<String> out, List<String> err) {
   private static final Duration LIMIT = Duration.ofSeconds(30);
   private static final String JVM_OPTIONS = System.getenv().getOrDefault("PRIMACY_JAVA_OPTS", "");
 
-  /** Runs a command of the cluster's own copy of the program to its end. */
+  /** Runs an operator's command in this JVM, because starting another one takes a second or two. */
   static Run of(LocalCluster cluster, String... arguments) {
+    return inBackground(cluster, arguments).join();
+  }
+
+  /** The same, while the test goes on. */
+  static CompletableFuture<Run> inBackground(LocalCluster cluster, String... arguments) {
+    return CompletableFuture.supplyAsync(
+            () -> call(cluster, arguments), Thread.ofPlatform().daemon()::start)
+        .orTimeout(RealCluster.WELL_AGAIN.toSeconds(), TimeUnit.SECONDS);
+  }
+
+  private static Run call(LocalCluster cluster, String... arguments) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+    CommandContext context =
+        new CommandContext(
+            new PrintStream(out, true, UTF_8),
+            new PrintStream(err, true, UTF_8),
+            environment(cluster),
+            false,
+            false,
+            true);
+    int exit = Main.run(arguments, context);
+    return new Run(
+        exit, out.toString(UTF_8).lines().toList(), err.toString(UTF_8).lines().toList());
+  }
+
+  /** Runs the cluster's own copy of the program to its end. */
+  static Run ofProcess(LocalCluster cluster, String... arguments) {
     try (Started started = start(cluster, arguments)) {
       return started.end();
     }
@@ -43,22 +77,28 @@ record Run(int exit, List<String> out, List<String> err) {
     List<String> command = new ArrayList<>(prefix);
     command.add(directory.resolve("program").resolve("primacy").toString());
     command.addAll(Arrays.asList(arguments));
+    Map<String, String> environment = environment(cluster);
+    // An agent's cache has most classes that a command needs.
+    List<Path> caches = StartupCacheTraining.caches(directory.resolve("program/lib"));
+    Path cache = arguments[0].equals("manager") ? caches.getFirst() : caches.getLast();
+    if (Files.exists(cache)) {
+      environment.put("PRIMACY_JAVA_OPTS", JVM_OPTIONS + " -XX:AOTCache=" + cache);
+    }
+    return start(command, environment);
+  }
+
+  private static Map<String, String> environment(LocalCluster cluster) {
     String managers =
         cluster.plan().managers().stream()
             .map(manager -> manager.api().toString())
             .collect(Collectors.joining(","));
     Map<String, String> environment = new HashMap<>();
-    environment.put("HOME", directory.toString());
+    environment.put("HOME", cluster.plan().directory().toString());
     environment.put("PRIMACY_MANAGERS", managers);
-    // An agent's cache has most classes that a command needs.
-    Path cache = StartupCacheTraining.caches(directory.resolve("program/lib")).getLast();
-    if (Files.exists(cache)) {
-      environment.put("PRIMACY_JAVA_OPTS", JVM_OPTIONS + " -XX:AOTCache=" + cache);
-    }
     if (cluster.plan().hasTls()) {
       environment.put("PRIMACY_CERTIFICATES", cluster.plan().tls().toString());
     }
-    return start(command, environment);
+    return environment;
   }
 
   /** Starts the program of this source tree. */
@@ -73,13 +113,7 @@ record Run(int exit, List<String> out, List<String> err) {
 
   /** Starts its benchmark. */
   static Started startBench(Path home, String... arguments) {
-    Map<String, String> cached =
-        Map.of(
-            "PRIMACY_CACHE",
-            "on",
-            "PRIMACY_JAVA_OPTS",
-            JVM_OPTIONS + " -Dprimacy.program=" + System.getProperty("primacy.program", ""));
-    return start("-bench", home, StartupCacheTraining.isInUse() ? cached : Map.of(), arguments);
+    return start("-bench", home, Map.of(), arguments);
   }
 
   private static Started start(
@@ -120,6 +154,7 @@ record Run(int exit, List<String> out, List<String> err) {
       builder.environment().keySet().removeIf(Started::leadsElsewhere);
       builder.environment().put("PRIMACY_JAVA_HOME", System.getProperty("java.home", ""));
       builder.environment().put("PRIMACY_CACHE", "off");
+      builder.environment().put("PRIMACY_JAVA_OPTS", JVM_OPTIONS);
       builder.environment().putAll(environment);
       process = builder.start();
     }
@@ -178,7 +213,7 @@ record Run(int exit, List<String> out, List<String> err) {
 
     private static List<String> lines(Path file) {
       try {
-        return Files.readAllLines(file, StandardCharsets.UTF_8);
+        return Files.readAllLines(file, UTF_8);
       } catch (IOException e) {
         throw new AssertionError(e);
       }

@@ -3,7 +3,6 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -13,14 +12,6 @@ import picocli.CommandLine;
 @Tag(RealCluster.SHARING)
 class SaturationIT {
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
-
-  @Test
-  void noFailoverInAMinuteWithoutAnIdleCore() throws SQLException {
-    assertThat(
-            CommandLine.populateCommand(new SaturationBench(), "--minutes=1")
-                .measure(CLUSTER.ground()))
-        .isTrue();
-  }
 
   /** Each manager gets more connections than it allows to strangers. */
   @Test

@@ -16,6 +16,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -80,11 +81,11 @@ class SwitchoverIT {
   void aTargetThatDiesBeforeTheStopCostsNothing() {
     long epoch = CLUSTER.epoch();
     Run run;
-    try (FrozenProcesses _ = freezeCheckpointer();
-        Run.Started command = order()) {
+    try (FrozenProcesses _ = freezeCheckpointer()) {
+      CompletableFuture<Run> command = requestSwitchover();
       awaitPhase(Phase.PHASE_PREPARING_SWITCHOVER);
       cluster.killHost(next);
-      run = command.end(SOON);
+      run = command.join();
     }
     cluster.startAgent(next);
     assertAborted(run);
@@ -96,15 +97,16 @@ class SwitchoverIT {
   @Test
   void aFrozenSessionOnlyDelaysTheSwitchoverAndIsNamed() throws SQLException {
     Run run;
-    try (FrozenSession _ = new FrozenSession(writer);
-        Run.Started command = order()) {
-      run = command.end(SOON);
+    try (FrozenSession _ = new FrozenSession(writer)) {
+      run = Run.ofProcess(cluster, "switchover", "--to", next.name(), "--yes");
     }
     assertThat(run.exit()).isZero();
     assertThat(CLUSTER.awaitSteady().getPrimary()).isEqualTo(next.name());
-    try (Run.Started explain = Run.start(cluster, "explain")) {
-      assertThat(explain.end(SOON).out()).anyMatch(line -> line.contains("held up by"));
-    }
+    await()
+        .atMost(SOON)
+        .untilAsserted(() ->
+            assertThat(Run.of(cluster, "explain").out())
+                .anyMatch(line -> line.contains("held up by")));
     assertThat(writer.awaitGap(0, SOON)).isPresent();
   }
 
@@ -112,8 +114,8 @@ class SwitchoverIT {
   void aTargetThatDiesAfterTheStopIsNotWaitedFor() throws SQLException {
     ProcessHandle postmaster = cluster.server(old).postmaster().orElseThrow();
     Run run;
-    try (FrozenSession session = new FrozenSession(writer);
-        Run.Started command = order()) {
+    try (FrozenSession session = new FrozenSession(writer)) {
+      CompletableFuture<Run> command = requestSwitchover();
       try (session) {
         awaitPhase(Phase.PHASE_STOPPING_PRIMARY);
         var _ = cluster.freezeAgent(next); // for ever: what it would have said comes too late
@@ -122,7 +124,7 @@ class SwitchoverIT {
           .atMost(SOON)
           .until(() -> cluster.server(old).postmaster().filter(postmaster::equals).isEmpty());
       cluster.killHost(next);
-      run = command.end(SOON);
+      run = command.join();
     }
     cluster.startAgent(next);
     assertAborted(run);
@@ -130,8 +132,8 @@ class SwitchoverIT {
     assertThat(writer.awaitGap(0, SOON)).isPresent();
   }
 
-  private Run.Started order() {
-    return Run.start(cluster, "switchover", "--to", next.name(), "--yes");
+  private CompletableFuture<Run> requestSwitchover() {
+    return Run.inBackground(cluster, "switchover", "--to", next.name(), "--yes");
   }
 
   /**

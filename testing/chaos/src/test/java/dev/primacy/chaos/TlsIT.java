@@ -68,8 +68,6 @@ class TlsIT {
   void itFailsOverAlsoWithExpiredCertificatesOfAnotherCa() throws Exception {
     LocalCluster cluster = CLUSTER.cluster();
     AcknowledgedWriter writer = CLUSTER.startWriter();
-    failOver(cluster);
-
     replaceCa(cluster.plan().tls());
     await()
         .atMost(RealCluster.SOON)

@@ -1,0 +1,51 @@
+package dev.primacy.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.primacy.chaos.ClusterUnderTest.Cure;
+import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.decision.LeaderPlacement;
+import dev.primacy.localcluster.LocalCluster;
+import java.sql.SQLException;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Tests a healthy cluster on a machine without an idle core. */
+@Tag(RealCluster.SHARING_HOSTS)
+class BusyCoresIT {
+
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;
+
+  /** One test for both, because each needs half a minute without a fault. */
+  @Test
+  void thereIsNoFailoverAndTheLeadershipLeavesTheHostOfThePrimary() throws SQLException {
+    ClusterUnderTest ground = CLUSTER.ground();
+    ManagerId leader = ground.leader();
+    Predicate<NodeId> isBesideLeader =
+        node -> CLUSTER.cluster().managerBeside(node).filter(leader::equals).isPresent();
+    if (!isBesideLeader.test(CLUSTER.primary())) {
+      Cure _ = ground.moveTo(ground.standby(isBesideLeader));
+      await().atMost(RealCluster.SOON).until(() -> isBesideLeader.test(CLUSTER.primary()));
+    }
+    long epoch = CLUSTER.awaitSteady().getEpoch();
+
+    assertThat(new SaturationBench().measure(ground, LeaderPlacement.QUIET)).isTrue();
+
+    var _ =
+        CLUSTER
+            .cluster()
+            .await(
+                "the lead to move",
+                RealCluster.WELL_AGAIN,
+                s ->
+                    LocalCluster.leader(s).filter(leader::equals).isEmpty()
+                        && LocalCluster.leader(s).isPresent());
+
+    assertThat(ground.isLeaderBesidePrimary()).isFalse();
+    assertThat(CLUSTER.epoch()).isEqualTo(epoch);
+  }
+}
