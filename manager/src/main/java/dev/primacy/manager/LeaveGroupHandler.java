@@ -6,6 +6,7 @@ import dev.primacy.api.v1.LeaveGroupRequest;
 import dev.primacy.api.v1.LeaveGroupResponse;
 import dev.primacy.consensus.RaftDirectory;
 import dev.primacy.core.cluster.ManagerId;
+import io.grpc.Context;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -41,7 +42,9 @@ record LeaveGroupHandler(
                   + settings.dataDir())
           .toException();
     }
-    left.accept("an operator ended its group, which had lost its majority for good");
+    // Leaving closes the port, so it waits until the current call has ended with its answer.
+    String reason = "an operator ended its group, which had lost its majority for good";
+    Context.current().addListener(_ -> left.accept(reason), Runnable::run);
   }
 
   private void requireLost() {
