@@ -71,6 +71,12 @@
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
+        <configuration>
+          <!-- The log stores the API's values. -->
+          <importPaths>
+            <importPath>${project.basedir}/../api/src/main/proto</importPath>
+          </importPaths>
+        </configuration>
         <executions>
           <execution>
             <goals>

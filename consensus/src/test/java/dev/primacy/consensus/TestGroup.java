@@ -36,7 +36,7 @@ final class TestGroup implements AutoCloseable {
 
   private static final long FOUNDING = 4711;
   // So few that even a busy machine answers the last one in time.
-  private static final int BATCH = 20;
+  private static final int BATCH = 50;
 
   private final Path root;
   private final List<Member> members;
