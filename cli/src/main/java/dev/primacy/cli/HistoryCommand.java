@@ -23,8 +23,8 @@ final class HistoryCommand extends FormattedCommand {
 
   @Override
   void run(ManagerClient managers) {
-    HistoryRequest request =
-        HistoryRequest.newBuilder().setCluster(cluster.nameFrom(managers)).build();
+    String name = cluster.name().orElseGet(() -> cluster.nameFrom(managers));
+    HistoryRequest request = HistoryRequest.newBuilder().setCluster(name).build();
     HistoryResponse history = managers.leader(operator -> operator.history(request));
     print(history, () -> HistoryText.of(history, remote.style(), ZoneId.systemDefault()));
   }

@@ -83,6 +83,11 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     return isLive() ? latest : Optional.empty();
   }
 
+  /** Returns the last report, however old it is. */
+  Optional<AgentReport> lastReport() {
+    return latest;
+  }
+
   /** Returns the address of the node's server, as the agent gave it. */
   String address() {
     return address;

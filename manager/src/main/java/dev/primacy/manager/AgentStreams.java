@@ -16,6 +16,7 @@ import dev.primacy.api.v1.TellRecord;
 import dev.primacy.api.v1.Welcome;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.Address;
+import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ManagerId;
@@ -44,7 +45,6 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -79,7 +79,7 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   }
 
   private final ManagerId self;
-  private final Function<ClusterId, Optional<ClusterState>> states;
+  private final Supplier<AllClusters> states;
   private final Inbox inbox;
   private final Metrics metrics;
   private final Supplier<LogStatus> group;
@@ -102,7 +102,7 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
    */
   AgentStreams(
       ManagerId self,
-      Function<ClusterId, Optional<ClusterState>> states,
+      Supplier<AllClusters> states,
       Inbox inbox,
       Supplier<LogStatus> group,
       Metrics metrics) {
@@ -203,7 +203,7 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
    * Either the record is lost, or this manager has not caught up yet.
    */
   synchronized SortedMap<ClusterId, SortedSet<NodeId>> lost() {
-    return lost.clusters(id -> states.apply(id).isEmpty());
+    return lost.clusters(id -> states.get().find(id).isEmpty());
   }
 
   /**
@@ -259,7 +259,8 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
       return Optional.empty();
     }
     return states
-        .apply(key.cluster())
+        .get()
+        .find(key.cluster())
         .filter(state -> !state.generation().isBefore(obeyed))
         .map(state ->
             confirmation(status, state.generation())
@@ -289,7 +290,7 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
   /** Takes a report, or rejects the agent that sent it. */
   void reported(AgentStream stream, Key key, AgentReport report, ServerDetails found) {
-    Optional<ClusterState> state = states.apply(key.cluster());
+    Optional<ClusterState> state = states.get().find(key.cluster());
     if (state.isEmpty()) {
       reportedOfUnknown(stream, key, report);
     } else if (accepts(stream, key, report, state.get())) {
@@ -301,7 +302,7 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   /** Keeps a node's details, and drops those of removed nodes and deleted clusters. */
   private synchronized void keep(Key key, ServerDetails found, ClusterState state) {
     if (!details.containsKey(key.cluster())) {
-      details.keySet().removeIf(cluster -> states.apply(cluster).isEmpty());
+      details.keySet().removeIf(cluster -> states.get().find(cluster).isEmpty());
     }
     Map<NodeId, ServerDetails> nodes = details.computeIfAbsent(key.cluster(), _ -> new HashMap<>());
     nodes.keySet().retainAll(state.nodes().ids());

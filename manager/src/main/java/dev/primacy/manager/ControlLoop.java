@@ -14,6 +14,7 @@ import dev.primacy.core.decision.NoActionReason;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.time.MonoTime;
 import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -63,6 +64,7 @@ final class ControlLoop implements Runnable, LogListener<AllClusters> {
   private final SortedMap<ClusterId, SortedMap<NodeId, NodeHighWaterMark>> remembered;
   private final Effects effects;
   private final Consumer<Snapshot> published;
+  private final Consumer<ClusterId> removed;
   private final Consumer<String> fatal;
   private final Runnable onTurn;
 
@@ -82,6 +84,7 @@ final class ControlLoop implements Runnable, LogListener<AllClusters> {
    * @param remembered how far each node had come when this manager last ran
    * @param published receives the state of a cluster whenever it may have changed, on the control
    *     thread
+   * @param removed receives each cluster that has left the replicated state, on the control thread
    * @param fatal ends the process, with the reason
    * @param onTurn called after each turn, to show that the loop works
    */
@@ -90,6 +93,7 @@ final class ControlLoop implements Runnable, LogListener<AllClusters> {
       SortedMap<ClusterId, SortedMap<NodeId, NodeHighWaterMark>> remembered,
       Effects effects,
       Consumer<Snapshot> published,
+      Consumer<ClusterId> removed,
       Consumer<String> fatal,
       Runnable onTurn) {
     this.managers = managers;
@@ -97,6 +101,7 @@ final class ControlLoop implements Runnable, LogListener<AllClusters> {
     this.remembered = remembered;
     this.effects = effects;
     this.published = published;
+    this.removed = removed;
     this.fatal = fatal;
     this.onTurn = onTurn;
   }
@@ -197,9 +202,15 @@ final class ControlLoop implements Runnable, LogListener<AllClusters> {
   }
 
   private void applied(AllClusters states, SortedSet<ClusterId> touched) {
+    for (Controller controller : List.copyOf(controllers.values())) {
+      ClusterState known = controller.state();
+      if (states.find(known.id()).isEmpty()) {
+        controllers.remove(known.id());
+        snapshots.remove(known.id());
+        removed.accept(known.id());
+      }
+    }
     states.byId().forEach((cluster, state) -> applied(cluster, state, touched));
-    controllers.keySet().removeIf(cluster -> !states.byId().containsKey(cluster));
-    snapshots.keySet().retainAll(states.byId().keySet());
   }
 
   private void applied(ClusterId cluster, ClusterState state, SortedSet<ClusterId> touched) {

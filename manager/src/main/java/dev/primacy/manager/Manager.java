@@ -69,8 +69,7 @@ public final class Manager implements AutoCloseable {
             TopologyPublisher.MOST_SUBSCRIBERS,
             ApiPort::awaitNetworkThreads);
     AgentStreams agents =
-        new AgentStreams(
-            settings.id(), cluster -> log.state().find(cluster), this::post, log::status, metrics);
+        new AgentStreams(settings.id(), log::state, this::post, log::status, metrics);
     Prober prober = new Prober(settings.id());
     OperationCounts operations = new OperationCounts(metrics, audit.millis());
     marks = new HighWaterMarkFile(settings.dataDir(), member.group().toString());
@@ -81,6 +80,7 @@ public final class Manager implements AutoCloseable {
             new ControllerOutputRunner(
                 settings.id(), log, agents, prober, peers, this::post, metrics, audit),
             snapshot -> published(snapshot, operations),
+            topology::withdraw,
             this::fail,
             onTurn);
     poolers = new PoolerStreams(loop::snapshots, log::status, this::post);

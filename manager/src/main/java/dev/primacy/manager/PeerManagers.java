@@ -14,12 +14,15 @@ import dev.primacy.api.v1.ShareProbesResponse;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.Address;
 import dev.primacy.core.cluster.ManagerId;
+import io.grpc.CallOptions;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -232,6 +235,27 @@ final class PeerManagers implements AutoCloseable {
         ManagerServiceGrpc.newBlockingStub(channelOf(manager))
             .withDeadlineAfter(FORWARD_MILLIS, TimeUnit.MILLISECONDS)
             .leave(LeaveRequest.getDefaultInstance());
+  }
+
+  /**
+   * Sends a request that changes nothing to each other manager. The answer is empty for a manager
+   * that gives none in time.
+   */
+  <Q, A> SortedMap<ManagerId, Optional<A>> askEach(MethodDescriptor<Q, A> method, Q request) {
+    SortedMap<ManagerId, Optional<A>> answers = new TreeMap<>();
+    for (ManagerId manager : others.addresses().keySet()) {
+      CallOptions options =
+          CallOptions.DEFAULT.withDeadlineAfter(SILENCE_MILLIS, TimeUnit.MILLISECONDS);
+      try {
+        answers.put(
+            manager,
+            Optional.of(
+                ClientCalls.blockingUnaryCall(channelOf(manager), method, options, request)));
+      } catch (StatusRuntimeException e) {
+        answers.put(manager, Optional.empty());
+      }
+    }
+    return answers;
   }
 
   private ManagedChannel channelOf(ManagerId manager) {

@@ -11,6 +11,7 @@ import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.Entry;
+import dev.primacy.core.cluster.Names;
 import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.cluster.OperationRecord;
 import dev.primacy.core.decision.ClusterView;
@@ -111,11 +112,18 @@ record StatusQueries(
     return response.build();
   }
 
+  /** The requests that named a cluster are shown even if there is no such cluster now. */
   HistoryResponse history(String cluster) {
     HistoryResponse.Builder response = HistoryResponse.newBuilder().setCluster(cluster);
-    clusters.snapshot(cluster).view().state().history().stream()
-        .map(OperationMapper::write)
-        .forEach(response::addOperations);
+    boolean hasOnlyRequests =
+        Names.isName(cluster)
+            && log.state().find(new ClusterId(cluster)).isEmpty()
+            && log.state().orders().stream().anyMatch(order -> order.cluster().equals(cluster));
+    if (!hasOnlyRequests) {
+      clusters.view(cluster).state().history().stream()
+          .map(OperationMapper::write)
+          .forEach(response::addOperations);
+    }
     log.state().orders().stream()
         .filter(order -> order.cluster().isEmpty() || order.cluster().equals(cluster))
         .map(OperationMapper::write)

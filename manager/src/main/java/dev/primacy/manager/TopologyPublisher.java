@@ -99,8 +99,8 @@ final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBas
   }
 
   /**
-   * Stops publishing a cluster that other managers have taken over. Its subscribers are
-   * disconnected, so that they look for another manager.
+   * Stops publishing a cluster that is gone, or that other managers have taken over. Its
+   * subscribers are disconnected, so that they look for another manager.
    */
   void withdraw(ClusterId cluster) {
     if (topologies.remove(cluster) != null) {

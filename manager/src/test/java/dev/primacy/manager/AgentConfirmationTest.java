@@ -30,7 +30,7 @@ final class AgentConfirmationTest {
   private final AgentStreams streams =
       new AgentStreams(
           new ManagerId("m1"),
-          id -> id.equals(cluster.state().id()) ? Optional.of(cluster.state()) : Optional.empty(),
+          () -> FakeLog.only(cluster.state()),
           (_, _) -> {},
           () -> group,
           Metrics.ofManager("m1"));

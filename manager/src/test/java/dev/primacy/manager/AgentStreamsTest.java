@@ -7,6 +7,7 @@ import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ManagerId;
@@ -57,12 +58,13 @@ final class AgentStreamsTest {
           OptionalLong.empty());
 
   private final ClusterState state = aCluster().withPrimary("a").withStandby("b").state();
+  private volatile AllClusters all = FakeLog.only(state);
   private final BlockingQueue<ControllerInput> inbox = new ArrayBlockingQueue<>(1000);
   private final Metrics metrics = Metrics.ofManager("m1");
   private final AgentStreams streams =
       new AgentStreams(
           new ManagerId("m1"),
-          id -> id.equals(state.id()) ? Optional.of(state) : Optional.empty(),
+          () -> all,
           (_, input) -> inbox.add(input),
           () ->
               new LogStatus(

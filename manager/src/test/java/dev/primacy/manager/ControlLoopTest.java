@@ -3,7 +3,6 @@ package dev.primacy.manager;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Verdict;
@@ -11,7 +10,6 @@ import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.given.ClusterBuilder;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
@@ -31,13 +29,14 @@ final class ControlLoopTest {
           (_, _) -> {},
           snapshot -> turns.add(snapshot.view().judgement().verdict()),
           _ -> {},
+          _ -> {},
           () -> {});
 
   @Test
   void aFloodOfObservationsDisplacesNoInputThatComesOnlyOnce() throws Exception {
     ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
     ClusterState state = cluster.state();
-    loop.applied(new AllClusters(new TreeMap<>(Map.of(state.id(), state)), 1, List.of()), 1, 1);
+    loop.applied(FakeLog.only(state), 1, 1);
     ControllerInput report = new ControllerInput.Reported(cluster.sights().report("a"));
     ClusterId other = new ClusterId("other");
     for (int i = 0; i < 200_000; i++) {
@@ -74,9 +73,9 @@ final class ControlLoopTest {
             echo,
             _ -> toComeWhenPublished.complete(toCome.get()),
             _ -> {},
+            _ -> {},
             () -> {}));
-    busy.join()
-        .applied(new AllClusters(new TreeMap<>(Map.of(state.id(), state)), 1, List.of()), 1, 1);
+    busy.join().applied(FakeLog.only(state), 1, 1);
     busy.join().leads(1);
     Thread thread = Thread.ofPlatform().start(busy.join());
     try {
@@ -91,7 +90,7 @@ final class ControlLoopTest {
   void leavesAHealthyClusterAloneUntilItsPrimaryIsOverdue() throws InterruptedException {
     ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
     ClusterState state = cluster.state();
-    loop.applied(new AllClusters(new TreeMap<>(Map.of(state.id(), state)), 1, List.of()), 1, 1);
+    loop.applied(FakeLog.only(state), 1, 1);
     loop.post(state.id(), new ControllerInput.Reported(cluster.sights().report("a")));
 
     Thread thread = Thread.ofPlatform().start(loop);

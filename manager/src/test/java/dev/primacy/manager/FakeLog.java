@@ -7,6 +7,7 @@ import dev.primacy.consensus.Member;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.consensus.SubmissionResult;
 import dev.primacy.core.cluster.AllClusters;
+import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.ManagerId;
 import dev.primacy.core.given.ClusterBuilder;
@@ -95,4 +96,8 @@ class FakeLog implements ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> 
 
   @Override
   public void close() {}
+
+  static AllClusters only(ClusterState state) {
+    return new AllClusters(new TreeMap<>(Map.of(state.id(), state)), 1, List.of());
+  }
 }
