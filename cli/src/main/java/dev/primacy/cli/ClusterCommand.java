@@ -3,6 +3,8 @@ package dev.primacy.cli;
 import dev.primacy.api.v1.AsyncFallbackMode;
 import dev.primacy.api.v1.CreateClusterRequest;
 import dev.primacy.api.v1.CreateClusterResponse;
+import dev.primacy.api.v1.DeleteClusterRequest;
+import dev.primacy.api.v1.DeleteClusterResponse;
 import dev.primacy.api.v1.Policy;
 import dev.primacy.cli.output.Amounts;
 import dev.primacy.core.cluster.Names;
@@ -16,13 +18,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The {@code cluster} command. Its subcommand {@code create} creates a cluster. */
+/** The commands that create and delete a cluster. */
 @Command(
     name = "cluster",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
-    description = "Creates clusters.",
-    subcommands = ClusterCommand.Create.class)
+    description = "Creates and deletes clusters.",
+    subcommands = {ClusterCommand.Create.class, ClusterCommand.Delete.class})
 final class ClusterCommand implements Runnable {
 
   @Override
@@ -195,6 +197,45 @@ final class ClusterCommand implements Runnable {
       return mode == AsyncFallbackMode.ASYNC_FALLBACK_MODE_BY_SIZE
           ? "; in a cluster with only one standby, commits continue without it after 10 s"
           : "";
+    }
+  }
+
+  /** Lets the managers forget a cluster. */
+  @Command(
+      name = "delete",
+      description = {
+        "Lets the managers forget a cluster for good. Stop its agents first.",
+        "No PostgreSQL server is stopped, and all data stay on their hosts."
+      })
+  static final class Delete extends FormattedCommand {
+
+    @Parameters(paramLabel = "NAME", description = "The cluster's name.")
+    private String name = "";
+
+    @Option(names = "--yes", description = "Do not ask for confirmation.")
+    private boolean yes;
+
+    Delete(CommandContext shell) {
+      super(shell);
+    }
+
+    @Override
+    void run(ManagerClient managers) {
+      Consent.ask(
+          shell,
+          yes,
+          "Delete cluster %s? Its data stay, but Primacy cannot manage them again."
+              .formatted(name));
+      DeleteClusterRequest request = DeleteClusterRequest.newBuilder().setCluster(name).build();
+      DeleteClusterResponse deleted = managers.order(o -> o.deleteCluster(request));
+      print(deleted, () -> List.of(sentence(deleted)));
+    }
+
+    private String sentence(DeleteClusterResponse deleted) {
+      return deleted.getNodesCount() == 0
+          ? "cluster %s is deleted; it had no nodes".formatted(name)
+          : "cluster %s is deleted. The data on %s are untouched; PostgreSQL may still run there, without failover"
+              .formatted(name, String.join(", ", deleted.getNodesList()));
     }
   }
 }

@@ -4,6 +4,8 @@ import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.Choice;
 import dev.primacy.api.v1.CreateClusterRequest;
 import dev.primacy.api.v1.CreateClusterResponse;
+import dev.primacy.api.v1.DeleteClusterRequest;
+import dev.primacy.api.v1.DeleteClusterResponse;
 import dev.primacy.api.v1.ExplainRequest;
 import dev.primacy.api.v1.ExplainResponse;
 import dev.primacy.api.v1.FailoverCheck;
@@ -341,6 +343,15 @@ final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImplBase
         request,
         observer,
         CreateClusterResponse.newBuilder().setCluster(request.getCluster()).build());
+  }
+
+  @Override
+  public void deleteCluster(
+      DeleteClusterRequest request, StreamObserver<DeleteClusterResponse> observer) {
+    answer(
+        request,
+        observer,
+        DeleteClusterResponse.newBuilder().setCluster(request.getCluster()).addNodes("n1").build());
   }
 
   private final class Topologies extends TopologyServiceGrpc.TopologyServiceImplBase {

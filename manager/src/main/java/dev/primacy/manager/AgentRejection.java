@@ -17,6 +17,14 @@ final class AgentRejection {
         .formatted(key.cluster(), key.cluster());
   }
 
+  static String deleted(AgentStreams.Key key) {
+    return ("node %s belongs to a cluster '%s' that was deleted; its data are untouched, and it gets"
+            + " no orders and no failover. To stop this agent: systemctl disable --now"
+            + " primacy-agent. To join a new cluster, give it empty directories"
+            + " (agent.state_dir, agent.postgres.data_dir)")
+        .formatted(key.node(), key.cluster());
+  }
+
   static String otherCertificate(AgentStreams.Key key, CertificateHolder caller) {
     return "this is the certificate of %s; node %s of cluster %s needs its own: primacy cert issue"
         .formatted(caller, key.node(), key.cluster());

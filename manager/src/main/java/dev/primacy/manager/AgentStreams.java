@@ -27,6 +27,7 @@ import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.decision.AgentAcceptance;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.Order;
+import dev.primacy.core.node.OrderStamp;
 import dev.primacy.core.node.RecordCopy;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
@@ -45,6 +46,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -131,9 +133,31 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
   private void send(Key node, ManagerMessage message) {
     AgentStream stream = newest(node);
-    if (stream != null) {
+    // A frozen agent may have kept its stream while its cluster was deleted and created again.
+    if (stream != null
+        && stream.lastReport().filter(last -> wasDeleted(states.get(), node, last)).isEmpty()) {
       stream.send(message);
     }
+  }
+
+  /**
+   * Whether the agent belongs to a deleted cluster. It must get no order of a new cluster with the
+   * same name, because that could replace its data.
+   */
+  private static boolean wasDeleted(AllClusters all, Key key, AgentReport report) {
+    OrderStamp obeyed = report.memory().accepted();
+    return report.memory().born()
+        && all.wasDeleted(key.cluster(), obeyed.generation(), obeyed.epoch(), obeyed.index());
+  }
+
+  /** Returns the nodes of a cluster whose agents have a stream here, even a silent one. */
+  synchronized SortedSet<NodeId> connected(ClusterId cluster) {
+    SortedSet<NodeId> nodes = new TreeSet<>();
+    streams.keySet().stream()
+        .filter(key -> key.cluster().equals(cluster))
+        .forEach(key -> nodes.add(key.node()));
+    lost.clusters(cluster::equals).values().forEach(nodes::addAll);
+    return nodes;
   }
 
   /** Returns the certificates of a cluster's agents. */
@@ -290,8 +314,12 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
   /** Takes a report, or rejects the agent that sent it. */
   void reported(AgentStream stream, Key key, AgentReport report, ServerDetails found) {
-    Optional<ClusterState> state = states.get().find(key.cluster());
-    if (state.isEmpty()) {
+    AllClusters all = states.get();
+    Optional<ClusterState> state = all.find(key.cluster());
+    if (wasDeleted(all, key, report)) {
+      closed(stream, key);
+      stream.refuse(Refusal.Reason.UNKNOWN_CLUSTER, AgentRejection.deleted(key));
+    } else if (state.isEmpty()) {
       reportedOfUnknown(stream, key, report);
     } else if (accepts(stream, key, report, state.get())) {
       keep(key, found, state.get());
@@ -324,6 +352,7 @@ final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
     if (report.knowsOfAPrimary()) {
       lost.add(key, stream);
     } else {
+      close(stream, key);
       stream.refuse(Refusal.Reason.UNKNOWN_CLUSTER, AgentRejection.unknown(key));
     }
   }

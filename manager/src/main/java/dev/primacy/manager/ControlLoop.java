@@ -11,6 +11,7 @@ import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.control.ControllerOutput;
 import dev.primacy.core.decision.ClusterView;
 import dev.primacy.core.decision.NoActionReason;
+import dev.primacy.core.node.OrderStamp;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.time.MonoTime;
 import java.util.Collections;
@@ -204,26 +205,35 @@ final class ControlLoop implements Runnable, LogListener<AllClusters> {
   private void applied(AllClusters states, SortedSet<ClusterId> touched) {
     for (Controller controller : List.copyOf(controllers.values())) {
       ClusterState known = controller.state();
-      if (states.find(known.id()).isEmpty()) {
+      // After a snapshot of the log, a new cluster may have the name already.
+      if (states.wasDeleted(known.id(), known.generation(), known.epoch(), known.revision())
+          || states.find(known.id()).isEmpty()) {
         controllers.remove(known.id());
         snapshots.remove(known.id());
         removed.accept(known.id());
       }
     }
-    states.byId().forEach((cluster, state) -> applied(cluster, state, touched));
+
+    states.byId().values().forEach(state -> applied(states, state, touched));
   }
 
-  private void applied(ClusterId cluster, ClusterState state, SortedSet<ClusterId> touched) {
+  private void applied(AllClusters states, ClusterState state, SortedSet<ClusterId> touched) {
+    ClusterId cluster = state.id();
     Controller known = controllers.get(cluster);
     if (known == null) {
       SortedMap<NodeId, NodeHighWaterMark> nodes =
-          remembered.getOrDefault(cluster, Collections.emptySortedMap());
+          new TreeMap<>(remembered.getOrDefault(cluster, Collections.emptySortedMap()));
+      nodes.values().removeIf(mark -> wasDeleted(states, cluster, mark.accepted()));
       controllers.put(cluster, new Controller(state, counted, nodes));
       term.ifPresent(t -> on(cluster, new ControllerInput.LeadershipGained(t), touched));
       touched.add(cluster);
     } else if (!known.state().equals(state)) {
       on(cluster, new ControllerInput.Committed(state), touched);
     }
+  }
+
+  private static boolean wasDeleted(AllClusters states, ClusterId cluster, OrderStamp order) {
+    return states.wasDeleted(cluster, order.generation(), order.epoch(), order.index());
   }
 
   private void tickIfDue(SortedSet<ClusterId> touched) {

@@ -2,7 +2,9 @@ package dev.primacy.manager;
 
 import static dev.primacy.api.v1.AuditServiceGrpc.getRecordMethod;
 import static dev.primacy.api.v1.HandoverServiceGrpc.getHandOverMethod;
+import static dev.primacy.api.v1.OperatorServiceGrpc.getConnectedAgentsMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getCreateClusterMethod;
+import static dev.primacy.api.v1.OperatorServiceGrpc.getDeleteClusterMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getExplainMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getFailoverMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getHistoryMethod;
@@ -58,11 +60,14 @@ record RequestRoutes(
     var switchover =
         new SwitchoverHandler(
             clusters, agents.inspections()::of, agents::details, agents::ask, poolers::warnings);
+    var deletion = new DeleteClusterHandler(settings.id(), clusters, agents, peers);
     var handover = new HandoverHandler(request -> router.call(getSwitchoverMethod(), request));
     router.add(getStatusMethod(), queries::status);
     router.add(getExplainMethod(), queries::explain);
     router.add(getHistoryMethod(), request -> queries.history(request.getCluster()));
     router.add(getCreateClusterMethod(), new CreateClusterHandler(clusters, agents)::handle);
+    router.add(getDeleteClusterMethod(), deletion::handle);
+    router.add(getConnectedAgentsMethod(), deletion::connectedAgents);
     router.add(getSwitchoverMethod(), switchover::handle);
     router.add(getHandOverMethod(), handover::handle);
     router.add(getFailoverMethod(), new ForcedFailoverHandler(clusters)::handle);

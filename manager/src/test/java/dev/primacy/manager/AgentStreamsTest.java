@@ -40,6 +40,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how a manager handles agents that connect over real gRPC streams. */
 final class AgentStreamsTest {
@@ -243,6 +245,29 @@ final class AgentStreamsTest {
     }
     assertThat(next()).isEqualTo(new ControllerInput.Connection(new NodeId("b"), false, false));
     streams.send(state.id(), new NodeId("b"), order);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anAgentOfADeletedClusterIsSentNothingAndRejected(boolean isCreatedAgain)
+      throws InterruptedException {
+    AgentMemory old = MemoryBuilder.aMemory().accepted(1, 1, state.revision()).build();
+    CallingAgent agent = agent("b", 1);
+    agent.report(old, FactsBuilder.facts().build());
+    assertThat(next()).isInstanceOf(ControllerInput.Connection.class);
+    assertThat(next()).isInstanceOf(ControllerInput.Reported.class);
+    assertThat(streams.connected(state.id())).containsExactly(new NodeId("b"));
+
+    all = FakeLog.afterDeleting(state, isCreatedAgain);
+    assertThat(streams.records(state.id(), List.of(new NodeId("b"))))
+        .containsExactly(Optional.empty());
+    agent.report(old, FactsBuilder.facts().build());
+
+    assertThat(agent.refusal().message()).contains("was deleted", "data are untouched");
+    assertThat(inbox)
+        .containsExactly(new ControllerInput.Connection(new NodeId("b"), false, false));
+    assertThat(streams.connected(state.id())).isEmpty();
+    assertThat(streams.lost()).isEmpty();
   }
 
   private CallingAgent agent(String node, long instance) {

@@ -8,9 +8,13 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Verdict;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.observation.NodeHighWaterMark;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +22,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ControlLoopTest {
 
@@ -105,5 +111,38 @@ final class ControlLoopTest {
     }
 
     assertThat(seen.subList(1, 3)).containsOnly(Verdict.SUSPECTED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void keepsNothingOfADeletedCluster(boolean isCreatedAgain) throws Exception {
+    ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
+    ClusterState state = cluster.state();
+    AgentReport report = cluster.sights().report("a");
+    var mark = new NodeHighWaterMark(report.memory().accepted(), 1, 0, 0, Optional.empty());
+    CompletableFuture<ClusterId> removed = new CompletableFuture<>();
+    ControlLoop restarted =
+        new ControlLoop(
+            () -> 3,
+            new TreeMap<>(Map.of(state.id(), new TreeMap<>(Map.of(report.node(), mark)))),
+            (_, _) -> {},
+            _ -> {},
+            removed::complete,
+            _ -> {},
+            () -> {});
+    restarted.applied(FakeLog.only(state), 1, 1);
+    restarted.post(state.id(), new ControllerInput.Reported(report));
+    restarted.applied(FakeLog.afterDeleting(state, isCreatedAgain), 2, 1);
+    Thread thread = Thread.ofPlatform().start(restarted);
+    try {
+      assertThat(removed.get(30, TimeUnit.SECONDS)).isEqualTo(state.id());
+    } finally {
+      restarted.stop();
+      thread.join();
+    }
+
+    assertThat(restarted.snapshots().values())
+        .hasSize(isCreatedAgain ? 1 : 0)
+        .allMatch(snapshot -> snapshot.view().highWaterMarks().isEmpty());
   }
 }

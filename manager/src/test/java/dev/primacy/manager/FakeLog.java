@@ -98,6 +98,14 @@ class FakeLog implements ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> 
   public void close() {}
 
   static AllClusters only(ClusterState state) {
-    return new AllClusters(new TreeMap<>(Map.of(state.id(), state)), 1, List.of());
+    return new AllClusters(new TreeMap<>(Map.of(state.id(), state)), new TreeMap<>(), 1, List.of());
+  }
+
+  /** Returns the state after this cluster was deleted, and perhaps a new one got its name. */
+  static AllClusters afterDeleting(ClusterState state, boolean isCreatedAgain) {
+    Entry delete = new Entry(new Entry.Change.DeleteCluster(state.id(), state.revision()), 0);
+    Entry create = new Entry(new Entry.Change.CreateCluster(state.id(), state.policy()), 0);
+    AllClusters deleted = only(state).apply(delete, state.revision() + 1).states();
+    return isCreatedAgain ? deleted.apply(create, state.revision() + 2).states() : deleted;
   }
 }

@@ -22,7 +22,7 @@ final class EntryCodec {
     return switch (entry.change()) {
       case Change.CreateCluster _, Change.RecoverCluster _ -> 1;
       case Change.InCluster in -> in.command() instanceof ReplicatedCommand.RemoveNode ? 2 : 1;
-      case Change.RecordOrder _ -> 2;
+      case Change.RecordOrder _, Change.DeleteCluster _ -> 2;
       // A build that does not know this level must stop here, because entries of that level may
       // follow.
       case Change.RaiseFeatureLevel(int level) -> level;
@@ -37,6 +37,9 @@ final class EntryCodec {
               CommandProto.CreateCluster.newBuilder()
                   .setCluster(cluster.name())
                   .setPolicy(ValueMapper.write(policy)));
+      case Change.DeleteCluster(var cluster, var basis) ->
+          builder.setDeleteCluster(
+              CommandProto.DeleteCluster.newBuilder().setCluster(cluster.name()).setBasis(basis));
       case Change.InCluster(var cluster, var basis, var command) ->
           builder.setInCluster(
               CommandProto.InCluster.newBuilder()
@@ -63,6 +66,10 @@ final class EntryCodec {
               new Change.CreateCluster(
                   new ClusterId(entry.getCreateCluster().getCluster()),
                   ValueMapper.read(entry.getCreateCluster().getPolicy()));
+          case DELETE_CLUSTER ->
+              new Change.DeleteCluster(
+                  new ClusterId(entry.getDeleteCluster().getCluster()),
+                  entry.getDeleteCluster().getBasis());
           case IN_CLUSTER ->
               new Change.InCluster(
                   new ClusterId(entry.getInCluster().getCluster()),

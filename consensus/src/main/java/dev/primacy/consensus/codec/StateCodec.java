@@ -41,6 +41,15 @@ final class StateCodec {
   static StateProto.AllClusters write(AllClusters states) {
     var builder = StateProto.AllClusters.newBuilder().setFeatureLevel(states.featureLevel());
     states.byId().values().forEach(state -> builder.addClusters(write(state)));
+    states
+        .deleted()
+        .forEach((id, last) ->
+            builder
+                .addDeletedBuilder()
+                .setCluster(id.name())
+                .setGeneration(ValueMapper.write(last.generation()))
+                .setEpoch(last.epoch().number())
+                .setRevision(last.revision()));
     states.orders().forEach(order -> builder.addOrders(OperationMapper.write(order)));
     return builder.build();
   }
@@ -51,8 +60,18 @@ final class StateCodec {
       ClusterState state = read(written);
       byId.put(state.id(), state);
     }
+    TreeMap<ClusterId, AllClusters.Tombstone> deleted = new TreeMap<>();
+    for (StateProto.Tombstone last : states.getDeletedList()) {
+      deleted.put(
+          new ClusterId(last.getCluster()),
+          new AllClusters.Tombstone(
+              ValueMapper.read(last.getGeneration()),
+              new Epoch(last.getEpoch()),
+              last.getRevision()));
+    }
     return new AllClusters(
         byId,
+        deleted,
         states.getFeatureLevel(),
         states.getOrdersList().stream().map(OperationMapper::read).toList());
   }

@@ -22,6 +22,7 @@ import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.log.v1.CommandProto;
 import dev.primacy.log.v1.StateProto;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -196,7 +197,11 @@ final class ClusterStateMachineTest {
   private static AllClusters only(ClusterState state) {
     TreeMap<ClusterId, ClusterState> byId = new TreeMap<>();
     byId.put(state.id(), state);
+    var last = new AllClusters.Tombstone(state.generation(), state.epoch(), state.revision());
     return new AllClusters(
-        byId, 1, List.of(new RecordedOrder(7, "orders", "alice", "an order", "refused")));
+        byId,
+        new TreeMap<>(Map.of(new ClusterId("deleted"), last)),
+        1,
+        List.of(new RecordedOrder(7, "orders", "alice", "an order", "refused")));
   }
 }

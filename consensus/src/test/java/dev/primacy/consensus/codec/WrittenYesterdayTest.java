@@ -74,7 +74,7 @@ final class WrittenYesterdayTest {
   private static AllClusters only(ClusterState state) {
     TreeMap<ClusterId, ClusterState> byId = new TreeMap<>();
     byId.put(state.id(), state);
-    return new AllClusters(byId, 1, List.of());
+    return new AllClusters(byId, new TreeMap<>(), 1, List.of());
   }
 
   private static List<byte[]> written(String file, List<byte[]> today) throws IOException {

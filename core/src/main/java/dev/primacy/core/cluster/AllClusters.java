@@ -15,11 +15,15 @@ import java.util.TreeMap;
 /**
  * The whole replicated state: all clusters of one manager group, in order of name.
  *
+ * @param deleted for each name, the last cluster that was deleted under it
  * @param featureLevel the level of commands that every manager understands
  * @param orders the latest orders of operators, newest last
  */
 public record AllClusters(
-    SortedMap<ClusterId, ClusterState> byId, int featureLevel, List<RecordedOrder> orders) {
+    SortedMap<ClusterId, ClusterState> byId,
+    SortedMap<ClusterId, Tombstone> deleted,
+    int featureLevel,
+    List<RecordedOrder> orders) {
 
   /** The level of this build. Raise it with each kind of entry that older builds do not know. */
   public static final int NEWEST_LEVEL = 2;
@@ -27,15 +31,39 @@ public record AllClusters(
   static final int ORDERS_KEPT = 1000;
 
   public static final AllClusters NONE =
-      new AllClusters(Collections.emptySortedMap(), 1, List.of());
+      new AllClusters(Collections.emptySortedMap(), Collections.emptySortedMap(), 1, List.of());
 
   public AllClusters {
     orders = List.copyOf(orders);
+    deleted = Collections.unmodifiableSortedMap(new TreeMap<>(deleted));
     byId = Collections.unmodifiableSortedMap(new TreeMap<>(byId));
   }
 
   public Optional<ClusterState> find(ClusterId id) {
     return Optional.ofNullable(byId.get(id));
+  }
+
+  /**
+   * How far a cluster had come when it was deleted. It is kept forever, because an agent of that
+   * cluster may return at any time.
+   *
+   * <p>A new cluster of the same name continues these numbers. So every order of the old cluster is
+   * at or below them, and every order of the new one has a higher revision. Subscribers, which
+   * ignore lower epochs (I10), follow the new cluster too.
+   */
+  public record Tombstone(RecoveryGeneration generation, Epoch epoch, long revision) {}
+
+  /** Whether a record or an order with these numbers belongs to a cluster that was deleted. */
+  public boolean wasDeleted(
+      ClusterId id, RecoveryGeneration generation, Epoch epoch, long revision) {
+    Tombstone last = deleted.get(id);
+    if (last == null || last.generation().isBefore(generation)) {
+      return false;
+    }
+    // A higher epoch with a lower revision comes from a lost log. That cluster can still be
+    // recovered.
+    return generation.isBefore(last.generation())
+        || (revision <= last.revision() && !last.epoch().isBefore(epoch));
   }
 
   /** The result of applying a log entry. */
@@ -66,7 +94,8 @@ public record AllClusters(
       case CreateCluster(ClusterId id, Policy policy) ->
           byId.containsKey(id)
               ? new Applied(this, Outcome.EXISTS)
-              : done(with(ClusterState.created(id, policy, index)));
+              : done(with(created(id, policy, index)));
+      case Entry.Change.DeleteCluster(ClusterId id, long basis) -> delete(id, basis);
       case InCluster(ClusterId id, long basis, ReplicatedCommand command) -> {
         ClusterState before = byId.get(id);
         if (before == null) {
@@ -84,11 +113,29 @@ public record AllClusters(
             : done(with(change.record().recovered(change, index, entry.atMillis())));
       }
       case RaiseFeatureLevel(int level) ->
-          done(new AllClusters(byId, Math.max(level, featureLevel), orders));
+          done(new AllClusters(byId, deleted, Math.max(level, featureLevel), orders));
       // A manager repeats the entry if its result is unknown.
       case Entry.Change.RecordOrder(RecordedOrder order) ->
           done(orders.contains(order) ? this : with(order));
     };
+  }
+
+  private ClusterState created(ClusterId id, Policy policy, long index) {
+    Tombstone last = deleted.get(id);
+    return last == null
+        ? ClusterState.created(id, policy, index)
+        : ClusterState.created(id, policy, last.generation(), last.epoch(), index);
+  }
+
+  private Applied delete(ClusterId id, long basis) {
+    TreeMap<ClusterId, ClusterState> remaining = new TreeMap<>(byId);
+    ClusterState state = remaining.remove(id);
+    if (state == null || state.revision() != basis) {
+      return new Applied(this, state == null ? Outcome.UNKNOWN_CLUSTER : Outcome.STALE);
+    }
+    TreeMap<ClusterId, Tombstone> tombstones = new TreeMap<>(deleted);
+    tombstones.put(id, new Tombstone(state.generation(), state.epoch(), state.revision()));
+    return done(new AllClusters(remaining, tombstones, featureLevel, orders));
   }
 
   private static Applied done(AllClusters states) {
@@ -98,7 +145,7 @@ public record AllClusters(
   private AllClusters with(ClusterState state) {
     TreeMap<ClusterId, ClusterState> next = new TreeMap<>(byId);
     next.put(state.id(), state);
-    return new AllClusters(next, featureLevel, orders);
+    return new AllClusters(next, deleted, featureLevel, orders);
   }
 
   private AllClusters with(RecordedOrder order) {
@@ -107,6 +154,6 @@ public record AllClusters(
     if (next.size() > ORDERS_KEPT) {
       next.removeFirst();
     }
-    return new AllClusters(byId, featureLevel, next);
+    return new AllClusters(byId, deleted, featureLevel, next);
   }
 }

@@ -75,11 +75,17 @@ public record ClusterState(
   }
 
   public static ClusterState created(ClusterId id, Policy policy, long index) {
+    return created(id, policy, RecoveryGeneration.FIRST, Epoch.NONE, index);
+  }
+
+  /** A cluster without nodes, whose first primary gets the epoch after {@code epoch}. */
+  static ClusterState created(
+      ClusterId id, Policy policy, RecoveryGeneration generation, Epoch epoch, long index) {
     return new ClusterState(
         id,
-        RecoveryGeneration.FIRST,
+        generation,
         OptionalLong.empty(),
-        Epoch.NONE,
+        epoch,
         new Created(),
         List.of(),
         Nodes.NONE,
@@ -88,7 +94,7 @@ public record ClusterState(
         0,
         policy,
         List.of(),
-        index);
+        generation.numberOf(index));
   }
 
   /**

@@ -16,6 +16,13 @@ public record Entry(Change change, long atMillis) {
     record CreateCluster(ClusterId cluster, Policy policy) implements Change {}
 
     /**
+     * Forgets a cluster, except for its {@link AllClusters.Tombstone}.
+     *
+     * @param basis the revision that the proposer saw
+     */
+    record DeleteCluster(ClusterId cluster, long basis) implements Change {}
+
+    /**
      * Changes one cluster.
      *
      * @param basis the revision that the proposer saw
