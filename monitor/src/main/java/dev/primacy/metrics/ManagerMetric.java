@@ -45,7 +45,7 @@ public enum ManagerMetric implements Metric {
       "primacy_raft_commit_seconds",
       LATENCY,
       EVERY_MANAGER,
-      "The time from submitting an entry to the log until its answer: applied, not_leading, refused"
+      "The time from submitting a Raft entry until its answer: applied, not_leading, refused"
           + " or unknown.",
       "answer"),
   RAFT_MEMBER_SILENT(
@@ -166,7 +166,7 @@ public enum ManagerMetric implements Metric {
       GAUGE,
       LEADING_MANAGER,
       "1 while a confirmed primary accepts writes, as far as the leader knows. 0 while there is"
-          + " none, it is being replaced, it shows no sign of life, its disk hangs, or its commits"
+          + " none, it is being replaced, it does not respond, its disk hangs, or its commits"
           + " wait for standbys.",
       "cluster"),
   CLUSTER_VERDICT(

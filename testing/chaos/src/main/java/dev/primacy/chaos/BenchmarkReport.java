@@ -48,7 +48,7 @@ record BenchmarkReport(
     | scenario | measured | trials | min ms | median ms | max ms | acknowledged | lost |
     | --- | --- | --- | --- | --- | --- | --- | --- |
     %s%s
-    | scenario | median time of each phase, in ms after the suspicion or the operator's order |
+    | scenario | median time of each phase, in ms after the suspicion or the operator's request |
     | --- | --- |
     %s
     Resident memory: a manager at most %d MiB, an agent at most %d MiB.
