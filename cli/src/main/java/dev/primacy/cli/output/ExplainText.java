@@ -58,7 +58,7 @@ public final class ExplainText {
     if (answer.hasOperation()) {
       text.add(answer.getCluster(), answer.getOperation());
     } else {
-      text.lines.add(answer.getCluster() + ": no change of primary yet");
+      text.lines.add(answer.getCluster() + ": no change of primary is recorded");
     }
     text.addNow(answer);
     return List.copyOf(text.lines);

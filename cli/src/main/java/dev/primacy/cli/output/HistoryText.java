@@ -41,7 +41,7 @@ public final class HistoryText {
   private static List<String> operations(
       HistoryResponse history, TerminalCapabilities style, ZoneId zone) {
     if (history.getOperationsCount() == 0) {
-      return List.of(history.getCluster() + ": no change of primary yet");
+      return List.of(history.getCluster() + ": no change of primary is recorded");
     }
     Columns columns =
         new Columns(style, "").head("OPERATION", "EPOCH", "BEGUN", "TOOK", "WHY", "OUTCOME");

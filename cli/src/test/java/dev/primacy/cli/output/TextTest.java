@@ -146,7 +146,7 @@ final class TextTest {
             .build();
     assertThat(ExplainText.of(answer, TerminalCapabilities.PLAIN))
         .containsExactly(
-            "orders: no change of primary yet",
+            "orders: no change of primary is recorded",
             "  now         no failover: no manager reaches the primary, but a standby does; check the"
                 + " managers' network");
   }
