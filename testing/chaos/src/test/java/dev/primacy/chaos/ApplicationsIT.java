@@ -213,6 +213,7 @@ class ApplicationsIT {
             "-I" + Path.of("../../api/src/main/proto").toRealPath(),
             "--python_out=" + directory,
             "primacy/v1/topology.proto",
+            "primacy/v1/options.proto",
             "primacy/v1/domain.proto"),
         "");
     Files.copy(Path.of("../../docs/examples/watch_topology.py"), directory.resolve("watch.py"));
