@@ -5,7 +5,7 @@
   environment: "{{ primacy_environment }}"
   register: primacy_status
   # Without a leader, a manager may answer with an old state.
-  failed_when: primacy_status.rc != 0 or '"leader"' not in primacy_status.stdout
+  failed_when: primacy_status.rc != 0 or 'MANAGER_ROLE_LEADER' not in primacy_status.stdout
   until: primacy_status is not failed
   retries: 15
   delay: 2
