@@ -57,7 +57,7 @@ class LostManagersIT {
     for (int i = 0; i < 2; i++) {
       lose(lost);
       awaitWaiting(lost);
-      assertThat(run("managers")).contains("primacy managers replace " + lost);
+      awaitOutput("managers", "primacy managers replace " + lost);
       assertThat(run("managers", "replace", lost.name()))
           .contains(lost + " takes part in the group again");
     }
@@ -83,10 +83,11 @@ class LostManagersIT {
   void whereTwoAreLostANewGroupTakesOverWhatTheAgentsKeep() throws IOException {
     lose(managers.get(0), managers.get(2));
     awaitWaiting(managers.get(0), managers.get(2));
-    assertThat(run("status"))
-        .contains("no failover possible")
-        .contains("The managers have no leader: 1 of 3 take part")
-        .contains("primacy managers recover");
+    awaitOutput(
+        "status",
+        "no failover possible",
+        "The managers have no leader: 1 of 3 take part",
+        "primacy managers recover");
     assertThat(run("managers", "recover", "--yes")).contains("failovers are possible again");
     requireNothingHappened();
     requireFailover();
@@ -95,9 +96,8 @@ class LostManagersIT {
   @Test
   void whereAllAreLostTheyBeginNothingByThemselves() throws IOException {
     lose(managers.toArray(ManagerId[]::new));
-    cluster.await("the lost cluster", RealCluster.SOON, s -> s.getLostCount() == 1);
-    assertThat(run("status"))
-        .contains("these managers lack its record", "primacy managers recover");
+    awaitLeaderWithoutRecord();
+    awaitOutput("status", "these managers lack its record", "primacy managers recover");
     assertThat(Run.of(cluster, "cluster", "create", cluster.plan().cluster().name()).exit())
         .as("the name is not free")
         .isNotZero();
@@ -114,13 +114,13 @@ class LostManagersIT {
       Files.move(directory(manager), away(manager));
       cluster.startManager(manager);
     }
-    cluster.await("the lost cluster", RealCluster.SOON, s -> s.getLostCount() == 1);
+    awaitLeaderWithoutRecord();
     assertThat(run("managers", "recover", "--yes")).contains("failovers are possible again");
 
     ManagerId first = managers.getFirst();
     bringBack(first);
     awaitWaiting(first);
-    assertThat(run("managers")).contains("belong to a group that was formed later");
+    awaitOutput("managers", "belong to a group that was formed later");
     requireNothingHappened();
 
     managers.stream().skip(1).forEach(this::bringBack);
@@ -157,6 +157,24 @@ class LostManagersIT {
     Run run = Run.of(cluster, arguments);
     assertThat(run.exit()).as("%s", run).isZero();
     return String.join("\n", run.out());
+  }
+
+  /**
+   * Each manager notices by itself that another one is back, so their answers differ for a moment.
+   */
+  private void awaitOutput(String command, String... words) {
+    await().atMost(RealCluster.SOON).untilAsserted(() -> assertThat(run(command)).contains(words));
+  }
+
+  private void awaitLeaderWithoutRecord() {
+    cluster.await(
+        "the lost cluster",
+        RealCluster.SOON,
+        s ->
+            s.getLostCount() == 1
+                && LocalCluster.leader(s)
+                    .filter(m -> m.name().equals(s.getAnsweredBy()))
+                    .isPresent());
   }
 
   private ManagerId leader() {
