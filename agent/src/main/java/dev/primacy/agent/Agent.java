@@ -217,7 +217,7 @@ public final class Agent implements AutoCloseable {
   /**
    * Starts an agent.
    *
-   * @param onTurn called after each turn of the control loop, several times a second
+   * @param onTurn called after each iteration of the control loop, several times a second
    * @throws IOException if its directory, address or state cannot be used; the message says how to
    *     fix it
    */

@@ -62,7 +62,7 @@ final class AgentLoopThread implements Runnable {
   /**
    * @param onStateFileFound called when this agent has no memory and its state file has appeared;
    *     must start the agent again
-   * @param onTurn called after each turn, to show that the loop works
+   * @param onTurn called after each iteration, to show that the loop works
    */
   AgentLoopThread(
       AgentLoop loop,

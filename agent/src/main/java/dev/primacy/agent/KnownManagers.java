@@ -11,7 +11,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * All managers of the group, as one of them has told the agent.
+ * All managers of the group, as one of them has listed them for the agent.
  *
  * @param generation the generation of the managers that decide on the agent's cluster
  * @param index the log index of the entry that set this list

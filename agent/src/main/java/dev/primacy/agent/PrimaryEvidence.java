@@ -30,7 +30,7 @@ final class PrimaryEvidence {
     notifyAll();
   }
 
-  /** Takes a manager's confirmation, unless another manager has told of a newer epoch. */
+  /** Takes a manager's confirmation, unless another manager has reported a newer epoch. */
   synchronized void confirmed(NodeStanding told) {
     if (told.getEpoch() >= standing.getEpoch() || standing().isEmpty()) {
       standing = told;

@@ -29,7 +29,7 @@ import java.util.SortedMap;
 /**
  * Makes a standby stream WAL from the primary, by setting {@code primary_conninfo}. It is done once
  * the server has loaded the new upstream. It does not wait for the connection, because that would
- * delay the agent's next order; later looks show it.
+ * delay the agent's next order; later observations show it.
  */
 final class Attaching {
 

@@ -62,7 +62,7 @@ final class ClosedStandbyPromotion {
     try {
       return !instance.state().inRecovery();
     } catch (SQLException e) {
-      return false; // after a session that waited in vain, the agent opens none for a second
+      return false; // after a session that timed out, the agent opens none for a second
     }
   }
 

@@ -33,7 +33,7 @@ final class HangingShutdown {
   private static final Logger LOG = LoggerFactory.getLogger(HangingShutdown.class);
   // An ordinary shutdown is over before its processes are first listed.
   private static final Duration INTERVAL = Duration.ofMillis(200);
-  // After a longer gap between two looks, the whole host may have stalled.
+  // After a longer gap between two observations, the whole host may have stalled.
   private static final Duration MOST_PER_LOOK = Duration.ofSeconds(1);
 
   private final LocalInstance instance;
@@ -64,7 +64,7 @@ final class HangingShutdown {
     return postmaster.incarnation();
   }
 
-  /** Takes the step that is due, and adds the shutdown to the facts of this look. */
+  /** Takes the step that is due, and adds the shutdown to the facts of this observation. */
   LocalFacts keepOn(LocalFacts facts) {
     boolean runs = facts.incarnation() == incarnation();
     if (runs && System.nanoTime() - lookedAt >= INTERVAL.toNanos()) {
@@ -119,7 +119,7 @@ final class HangingShutdown {
     }
   }
 
-  /** Is repeated with each look: a process whose client reads nothing needs a second signal. */
+  /** Is repeated with each observation: a process whose client reads nothing needs a second signal. */
   private void clearTheWay() {
     if (last.stage() == Stage.FROZEN) {
       signal(_ -> true, Libc.SIGCONT);

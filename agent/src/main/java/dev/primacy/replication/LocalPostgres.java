@@ -46,9 +46,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The {@link LocalServer} for the real PostgreSQL server of this host. The server keeps running
- * when the agent restarts, and the new agent takes it over with its first look.
+ * when the agent restarts, and the new agent takes it over with its first observation.
  *
- * <p>One thread looks at the server and acts on it. During a long effect, another thread may look.
+ * <p>One thread observes the server and acts on it. During a long effect, another may observe.
  */
 public final class LocalPostgres implements LocalServer, AutoCloseable {
 
@@ -84,7 +84,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    * Opens access to the server, without starting or changing anything.
    *
    * @param onServerEnd called within milliseconds after the end of the postmaster that the last
-   *     look found, from a separate thread
+   *     observation found, from a separate thread
    * @param acknowledges whether the node may be a synchronous standby
    * @param committed receives the duration of each probe commit on a primary, from a separate
    *     thread
@@ -146,7 +146,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     }
   }
 
-  /** Returns what the last look has found only for operators. May be called from any thread. */
+  /** Returns what the last observation has found only for operators. May be called from any thread. */
   public ServerDetails details() {
     return details;
   }
@@ -219,7 +219,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   }
 
   /**
-   * Takes over the parameters and client rules of a changed configuration. The next look brings
+   * Takes over the parameters and client rules of a changed configuration. The next observation brings
    * them to the running server, without a restart. May be called from any thread.
    */
   public void reconfigure(LocalServerSettings changed) {
@@ -307,7 +307,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   /**
    * Returns the time limit for single answers during an effect. A copy takes hours, but its queries
-   * must not, because looks wait for them.
+   * must not, because observations wait for them.
    */
   private Duration answerFor(LocalEffect effect) {
     return effect instanceof CreateDatabaseCluster ? timeFor(effect) : config.times().effect();
@@ -348,7 +348,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   }
 
   /**
-   * A start whose postmaster lives has not failed: recovery may take hours, and looks show its end.
+   * A start whose postmaster runs has not failed: recovery may take hours, and observations show its end.
    */
   private EffectOutcome start(Deadline deadline) throws IOException, SQLException {
     EffectOutcome started = new Starting(instance, notes).detached(deadline);

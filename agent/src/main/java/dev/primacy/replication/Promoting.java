@@ -29,7 +29,7 @@ import java.util.Optional;
  * Promotes a detached standby to primary on exactly the ordered timeline. It prepares the history
  * files, loads the durability rule, promotes at once, and then restores {@code standby.signal}.
  *
- * <p>A promotion has one attempt in its epoch. So it waits for a server that lives but does not
+ * <p>A promotion has one attempt in its epoch. So it waits for a server that runs but does not
  * answer, until the managers give a newer order.
  */
 final class Promoting {
@@ -44,7 +44,7 @@ final class Promoting {
   private static final Duration BETWEEN_SAMPLES = Duration.ofSeconds(5);
 
   private final LocalInstance instance;
-  // How long recovery may stand still in a server that answers. It doubles after each such failure.
+  // How long recovery may stall in a server that answers. It doubles after each such failure.
   private Duration standstill;
 
   Promoting(LocalInstance instance) {
@@ -199,7 +199,7 @@ final class Promoting {
       } else if (state.heldUp().filter(ReplayBlockReason.IN_CONFLICT::equals).isPresent()) {
         BlockedReplay.endReaders(session); // a promotion ends only pauses and delays by itself
       }
-      // A reload makes every process of the server read its files, so it is not sent in vain.
+      // A reload makes every process of the server read its files, so it is sent only if needed.
       if (state.parkedAt().isPresent() || state.heldUp().isPresent()) {
         postmaster.signal(Libc.SIGHUP);
       } else if (nextSample.hasPassed()) {
@@ -222,8 +222,8 @@ final class Promoting {
   }
 
   /**
-   * Repeats a step whose session was lost or too slow, while the same postmaster lives and the
-   * order stands. The agent reports between the attempts.
+   * Repeats a step whose session was lost or too slow, while the same postmaster runs and the
+   * order is valid. The agent reports between the attempts.
    */
   private <T> T patiently(ServerStateLock.Alone<T> step) throws SQLException, IOException {
     Optional<Postmaster> postmaster = instance.postmaster();

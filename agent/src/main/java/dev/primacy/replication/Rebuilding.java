@@ -26,7 +26,7 @@ import java.util.function.Consumer;
 
 /**
  * Replaces this node's data by a rewind or a clone from another node. This may take hours. The
- * steps that do not touch the present data let looks run meanwhile.
+ * steps that do not touch the present data let observations run meanwhile.
  */
 final class Rebuilding {
 

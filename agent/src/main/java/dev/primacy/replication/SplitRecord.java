@@ -76,7 +76,7 @@ final class SplitRecord {
     Lsn awaited = instance.state().received().orElse(Lsn.ZERO);
     if (instance.directory().segments().isStartSkipped(standby.end(), awaited)) {
       LOG.warn("the last record of the WAL is incomplete; PostgreSQL starts again without it");
-      // If the server cannot be stopped now, the next look tries again.
+      // If the server cannot be stopped now, the next observation tries again.
       EffectOutcome _ = remove(standby.end(), Deadline.in(instance.config().times().effect()));
     }
   }

@@ -121,7 +121,7 @@ final class Starting {
     ServerLogExcerpt log = ServerLogExcerpt.begin(config);
     new StaleLockFiles(config).remove();
     Process process = new ProgramRunner(command(config, raised)).start(config.serverLog());
-    // Until its postmaster is there, a look would take the server for one that has failed.
+    // Until its postmaster is there, an observation would take the server for one that has failed.
     deadline
         .orIn(APPEARANCE)
         .await(INTERVAL, () -> !process.isAlive() || instance.postmaster().isPresent());

@@ -18,7 +18,7 @@ import java.util.List;
 /**
  * Fetches the WAL that {@code pg_rewind} omits: what the source wrote during the rewind, up to the
  * point where the copy is consistent. Without it the server would accept sessions only after it
- * streams, but the agent must look at it before it may stream.
+ * streams, but the agent must observe it before it may stream.
  */
 final class WalFetch {
 

@@ -157,7 +157,7 @@ class ClosedStandbyIT {
         });
   }
 
-  /** Looks at it during the start, as an agent does. Only a look finds that it lets nobody in. */
+  /** Observes it during the start, as an agent does. Only an observation finds that it lets nobody in. */
   private static void restart(TestServer standby) throws IOException {
     standby.kill();
     TestCluster.await().until(() -> standby.facts().server().equals(new Down(false)));

@@ -299,7 +299,7 @@ class HostSettingsIT {
     }
   }
 
-  /** Lets the agent look at its server, as it does all the time. */
+  /** Lets the agent observe its server, as it does all the time. */
   private static TestServer look(TestServer server) {
     var _ = server.facts();
     return server;

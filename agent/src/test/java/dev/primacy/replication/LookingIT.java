@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Tests the facts that looks report about a busy server. */
+/** Tests the facts that observations report about a busy server. */
 @ExtendWith(OrdinaryUser.class)
 class LookingIT {
 
@@ -32,7 +32,7 @@ class LookingIT {
       int ahead = 0;
       long end = System.nanoTime() + DEADLINE.toNanos();
       while (looks < LOOKS && System.nanoTime() < end) {
-        // On a busy machine, the server may answer too late for a look.
+        // On a busy machine, the server may answer too late for an observation.
         if (a.facts().server() instanceof ObservedServer.Primary seen) {
           looks++;
           ahead += seen.walsender(name).orElseThrow().flushed().isAfter(seen.flushed()) ? 1 : 0;

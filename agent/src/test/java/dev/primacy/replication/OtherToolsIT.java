@@ -161,7 +161,7 @@ class OtherToolsIT {
           Awaitility.await()
               .pollInterval(Duration.ofMillis(100))
               .until(() -> {
-                Object _ = a.primary(); // a look also starts the agent's own commits
+                Object _ = a.primary(); // an observation also starts the agent's own commits
                 return System.nanoTime() - began > Duration.ofSeconds(3).toNanos();
               });
           return Lsn.parse(a.sql(END_OF_WAL)).equals(before);

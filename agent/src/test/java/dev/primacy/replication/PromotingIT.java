@@ -262,7 +262,7 @@ class PromotingIT {
     }
     TestCluster.await()
         .until(() -> {
-          Object _ = b.standby(); // during a look the agent resumes the replay
+          Object _ = b.standby(); // during an observation the agent resumes the replay
           return b.sql("select to_regclass('public.after') is not null").equals("t");
         });
   }
@@ -307,7 +307,7 @@ class PromotingIT {
     outlastsTheStall(order, promoted);
   }
 
-  /** The agent must be able to look and report meanwhile. */
+  /** The agent must be able to observe and report meanwhile. */
   private void outlastsTheStall(Promote order, Future<Boolean> promoted) throws Exception {
     try {
       TestCluster.await()

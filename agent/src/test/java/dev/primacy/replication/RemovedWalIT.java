@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A standby that needs WAL which the primary has removed can be told from one that is slow. */
+/** A standby that needs WAL which the primary has removed differs from one that is slow. */
 @ExtendWith(OrdinaryUser.class)
 class RemovedWalIT {
 

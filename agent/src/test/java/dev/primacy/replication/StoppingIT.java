@@ -145,7 +145,7 @@ class StoppingIT {
     a.signalAll(Libc.SIGCONT);
     TestCluster.await().until(() -> a.facts().server() instanceof ObservedServer.Primary);
     String own = "select count(*) from pg_stat_activity where application_name = 'primacy'";
-    // This one, and those for looks, for commits and for the catalogue.
+    // This one, and those for observations, for commits and for the catalogue.
     TestCluster.await().until(() -> Integer.parseInt(a.sql(own)) <= 4);
     assertThat(looks).isGreaterThan(4);
   }

@@ -166,7 +166,7 @@ public final class DurableFiles {
         });
   }
 
-  /** Returns the names in a directory. It is fast enough to list {@code pg_wal} at every look. */
+  /** Returns the names in a directory. It is fast enough to list {@code pg_wal} at every poll. */
   public static List<String> names(Path directory) throws IOException {
     String[] names = directory.toFile().list();
     if (names != null) {

@@ -10,7 +10,7 @@ public enum CertificateRole {
   MANAGER,
   /** Reports one node of a cluster, and obeys the managers. */
   AGENT,
-  /** Gives orders to the managers. */
+  /** Sends requests to the managers. */
   OPERATOR,
   /** Reads the topology, health and metrics. */
   CLIENT;

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 
 /**
  * Limits how many connections a port keeps open at once, in all and from one address. Each one
- * needs memory from before its first byte on, so a stranger without a certificate could otherwise
+ * needs memory from before its first byte on, so a caller without a certificate could otherwise
  * end a manager.
  */
 public final class ConnectionLimit {

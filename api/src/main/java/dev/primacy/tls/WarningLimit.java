@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * Passes on one warning per second at most, and the same one only once a minute. A stranger could
+ * Passes on one warning per second at most, and the same one only once a minute. Any caller could
  * otherwise fill the log.
  */
 public final class WarningLimit implements Consumer<String> {

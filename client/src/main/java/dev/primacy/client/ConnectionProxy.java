@@ -44,7 +44,7 @@ record ConnectionProxy(
       }
       case "setAutoCommit" -> {
         if ((boolean) arguments[0] && !connection.jdbc().getAutoCommit()) {
-          commit(); // the driver would commit without a look at the warnings
+          commit(); // the driver would commit without checking the warnings
         }
         yield passOn(method, arguments);
       }

@@ -68,7 +68,7 @@ final class LeaderCrashDetector extends ServerTransportFilter implements AutoClo
 
   @Override
   public void transportTerminated(@Nullable Attributes transport) {
-    // gRPC passes null if the handshake never ended. Strangers must not make this member probe the
+    // gRPC passes null if the handshake never ended. Outsiders must not make this member probe the
     // leader.
     if (transport != null && told.compareAndSet(false, true)) {
       later(this::startLooking, 0);

@@ -9,7 +9,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 /**
  * A manager as a member of the Raft group.
  *
- * @param incarnation 1 for a first member. A manager that lost its directory has forgotten its
+ * @param incarnation 1 for a first member. A manager that lost its directory has also lost its
  *     votes and acknowledged entries, so it returns as a new member with a higher number
  * @param address {@code host:port} of its Raft port. It never changes within an incarnation,
  *     because Ratis ignores a new address of a known member

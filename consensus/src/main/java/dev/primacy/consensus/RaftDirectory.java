@@ -30,7 +30,7 @@ public final class RaftDirectory implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RaftDirectory.class);
 
   /**
-   * Name of the file that orders the next start to abandon the directory. It is moved last, so that
+   * Name of the file that tells the next start to abandon the directory. It is moved last, so that
    * an interrupted move is resumed.
    */
   private static final String LEAVE = "leave";
@@ -64,7 +64,7 @@ public final class RaftDirectory implements AutoCloseable {
     record Refused(String reason, String fix) implements Opening {}
 
     /**
-     * This manager can no longer take part as the same member, because it may have forgotten a vote
+     * This manager can no longer take part as the same member, because it may have lost a vote
      * or an entry. It must be replaced. Nothing on disk was changed.
      */
     record Lost(String reason) implements Opening {}
@@ -119,7 +119,7 @@ public final class RaftDirectory implements AutoCloseable {
         });
   }
 
-  /** Orders the next start to give up this membership. The process has to end for that. */
+  /** Makes the next start give up this membership. The process has to end for that. */
   public static void orderToLeave(Path root) throws IOException {
     DurableFiles.write(root.resolve(LEAVE), "the group has lost its majority for good\n");
   }

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletionStage;
  * A replicated log of commands, and the state that results from them.
  *
  * <p>There is deliberately no linearizable read. Ratis 3.3.0 answers a second such read at a known
- * index without asking the other members, so a deposed leader can return old state. Readers use the
+ * index without asking the other members, so a former leader can return old state. Readers use the
  * published state; authority comes only from a committed entry.
  *
  * @param <E> a command
@@ -29,7 +29,7 @@ public interface ReplicatedLog<E, S, R> extends AutoCloseable {
    * normally, within a few seconds and after the listeners have received the new state.
    *
    * @param term the Raft term in which this manager decided on the command. A leader that was
-   *     deposed and elected again does not know what other leaders granted in between
+   *     replaced and elected again does not know what other leaders granted in between
    */
   CompletionStage<SubmissionResult<R>> submit(E command, long term);
 
@@ -73,7 +73,7 @@ public interface ReplicatedLog<E, S, R> extends AutoCloseable {
 
   LogStatus status();
 
-  /** Leaves the group in order. Listeners are not notified. */
+  /** Leaves the group cleanly. Listeners are not notified. */
   @Override
   void close();
 

@@ -5,7 +5,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
 /**
- * One entry on its way into the log. It remembers whether Ratis took it: a deposed leader gives the
+ * One entry on its way into the log. It remembers whether Ratis took it: a former leader gives the
  * same answer for an entry that it never took and for one that a successor may still commit.
  */
 final class Submission implements Message {

@@ -98,7 +98,7 @@ final class LeaderGoneIT {
       for (String id : group.othersThan(leader)) {
         new Socket(group.member(id).host(), group.member(id).port()).close();
       }
-      assertGoesOnLeading(group, leader); // a stranger's connection starts no check
+      assertGoesOnLeading(group, leader); // a non-member's connection starts no check
 
       group.othersThan(leader).forEach(group::breakAConnectionOf);
 

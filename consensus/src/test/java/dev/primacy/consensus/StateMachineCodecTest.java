@@ -27,7 +27,7 @@ final class StateMachineCodecTest {
       new StateMachineCodec<>(CounterMachine.RIGHT);
   private final AppliedState<Long> start = AppliedState.initial(CounterMachine.RIGHT);
 
-  /** A leader that was deposed and came back decided without what others did in between. */
+  /** A leader that was replaced and came back decided without what others did in between. */
   @Test
   void whatWasDecidedInAnotherTermChangesNothing() {
     Step<Long> step = entries.step(start, entries.command(7L, 3), 5, 1);

@@ -44,7 +44,7 @@ final class TestGroup implements AutoCloseable {
   private final Partition network = new Partition();
   private final SortedMap<String, Running> running = new TreeMap<>();
 
-  /** A started member and what it has told. */
+  /** A started member and the events that it has reported. */
   record Running(RatisLog<Long, Long, Boolean> log, Recorder<Long> heard) {}
 
   private TestGroup(Path root, List<Member> members) {

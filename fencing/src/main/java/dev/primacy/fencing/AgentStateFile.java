@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
  * <p>There are two copies, which are overwritten in place. The older copy is written first. So one
  * complete copy always exists, and no save needs free space: a full disk stops no failover.
  *
- * <p>An agent whose copies are both missing or damaged starts like a new one: it vouches for no
+ * <p>An agent whose copies are both missing or damaged starts like a new one: it is evidence for no
  * grant and learns the epoch from the managers. A file of another node or cluster is an error,
  * because the directory then belongs to another agent. A file of a newer version of Primacy is an
  * error, too, if this version does not understand all of it: the agent could break a promise. Only

@@ -37,7 +37,7 @@ final class AgentStateText {
   /**
    * Returns the text.
    *
-   * @param number counts the saves, so that the newer of two texts can be told
+   * @param number counts the saves, so that the newer of two texts is known
    */
   static String write(long number, AgentMemory memory, ClusterId cluster, NodeId node) {
     byte[] state = AgentMemoryMapper.write(memory, cluster, node).toByteArray();

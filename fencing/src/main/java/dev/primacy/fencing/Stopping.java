@@ -51,7 +51,7 @@ public final class Stopping {
 
   /**
    * Begins a fast shutdown and returns without waiting. The postmaster writes a last checkpoint and
-   * sends the remaining WAL to its standbys. Later looks notice its end.
+   * sends the remaining WAL to its standbys. Later observations notice its end.
    */
   public EffectOutcome beginCleanly() throws IOException {
     Optional<Postmaster> running = instance.postmaster();

@@ -56,7 +56,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     this.answers = answers;
     // With this handler, gRPC ignores messages on a cancelled stream instead of throwing.
     answers.setOnCancelHandler(this::gone);
-    // Otherwise each message waits for a turn of the port's thread. If that thread is busy, the
+    // Otherwise each message waits for the port's thread. If that thread is busy, the
     // reports become older and older.
     answers.disableAutoRequest();
     answers.request(2 * READ_AHEAD);

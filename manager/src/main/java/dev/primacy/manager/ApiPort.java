@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Prepares the gRPC server of a manager's {@code api} port. Here are all limits on what its callers
- * may send. The server logs all orders. With TLS, it checks who calls.
+ * may send. The server audits operators' requests. With TLS, it checks who calls.
  */
 final class ApiPort {
 

@@ -129,8 +129,8 @@ final class ClusterRecovery {
   }
 
   /**
-   * Whether the agents already obey these managers. Then there is nothing to recover, as when an
-   * order is repeated.
+   * Whether the agents already obey these managers. Then there is nothing to recover, as when a
+   * request is repeated.
    */
   private boolean isObeyed(ClusterId cluster, List<ClusterRecoverySource> testimonies) {
     Optional<ClusterState> known = states.apply(cluster);

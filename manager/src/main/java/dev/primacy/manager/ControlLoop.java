@@ -76,7 +76,7 @@ final class ControlLoop implements Runnable, LogListener<AllClusters> {
   private OptionalLong term = OptionalLong.empty();
   private int counted;
   private long lastTick = System.nanoTime();
-  // No controller needs to be told the time before this.
+  // No controller needs a tick before this time.
   private long calmUntil = lastTick;
   private volatile boolean running = true;
 
@@ -87,7 +87,7 @@ final class ControlLoop implements Runnable, LogListener<AllClusters> {
    *     thread
    * @param removed receives each cluster that has left the replicated state, on the control thread
    * @param fatal ends the process, with the reason
-   * @param onTurn called after each turn, to show that the loop works
+   * @param onTurn called after each iteration, to show that the loop works
    */
   ControlLoop(
       IntSupplier managers,
@@ -181,7 +181,7 @@ final class ControlLoop implements Runnable, LogListener<AllClusters> {
 
   private void take(@Nullable Event first) {
     SortedSet<ClusterId> touched = new TreeSet<>();
-    // Later inputs wait for the next turn. Otherwise a steady flow would keep all results
+    // Later inputs wait for the next iteration. Otherwise a steady flow would keep all results
     // unpublished.
     int waiting = inbox.size();
     for (Event event = first; event != null; event = waiting-- > 0 ? inbox.poll() : null) {

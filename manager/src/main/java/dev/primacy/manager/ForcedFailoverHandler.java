@@ -20,7 +20,7 @@ import java.util.Optional;
 
 /**
  * Handles requests for a forced failover, where evidence is missing. It shows what is missing and
- * what would be lost. Once the operator has attested and accepted enough, it writes the order to
+ * what would be lost. Once the operator has attested and accepted enough, it writes the request to
  * the log.
  */
 record ForcedFailoverHandler(ReplicatedClusters clusters) {
@@ -75,7 +75,7 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
 
   /**
    * Returns the number of the forced failover in progress, if the request is a repetition of it. A
-   * request that attests or accepts more is a new order.
+   * request that attests or accepts more counts as a new one.
    */
   private static Optional<Long> underWay(ClusterState state, NodeId to, FailoverRequest request) {
     boolean isUnderWay =

@@ -30,7 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds, replaces and removes managers of the Raft group, as operators order. Only the leader does
+ * Adds, replaces and removes managers of the Raft group, on request. Only the leader does
  * this.
  *
  * <p>A manager always enters the group as a new member with a new incarnation number, and with an
@@ -219,7 +219,7 @@ final class GroupChanges {
   /**
    * Transfers the leadership if this manager itself has to leave the group.
    *
-   * @throws StatusRuntimeException after that, so that the order is sent to the new leader
+   * @throws StatusRuntimeException after that, so that the request is sent to the new leader
    */
   private void letAnotherLeadWithout(ManagerId leaving) {
     if (!leaving.equals(settings.id())) {

@@ -139,7 +139,7 @@ final class GroupDissolution {
         .toException();
   }
 
-  /** Orders all other managers to set aside their data of the group. */
+  /** Asks all other managers to set aside their data of the group. */
   void order() {
     peers.others().addresses().keySet().stream()
         .filter(manager -> !lost.contains(manager.name()))

@@ -42,7 +42,7 @@ public record ManagerSettings(
 
   /**
    * Whether other hosts can connect to this manager without TLS. Anybody on the network can then
-   * read its traffic and give it orders.
+   * read its traffic and send it requests.
    */
   public boolean isExposed() {
     Peer self = self();

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If its directory is empty, it forms a new group as soon as all managers wait like this. If a
  * group exists, this manager has lost its directory. It must not vote under its old identity,
- * because it has forgotten its votes. When an operator orders it, the leader adds it to the group
+ * because it has lost its votes. When an operator asks, the leader adds it to the group
  * as a new member.
  */
 final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBase {
@@ -328,7 +328,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
   }
 
   /**
-   * Ends a lost group when an operator orders it. Any manager can take that order, even one without
+   * Ends a lost group when an operator asks. Any manager can take that request, even one without
    * a group.
    */
   private final class Recoveries extends RecoveryServiceGrpc.RecoveryServiceImplBase {

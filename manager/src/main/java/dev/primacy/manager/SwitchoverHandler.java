@@ -29,7 +29,7 @@ import java.util.function.Function;
 
 /**
  * Handles requests for a switchover. It reports what prevents the switchover; if nothing does, it
- * writes the order to the log.
+ * writes the request to the log.
  */
 final class SwitchoverHandler {
 
@@ -164,8 +164,8 @@ final class SwitchoverHandler {
   }
 
   /**
-   * Returns warnings about other activity on both servers. Only a dry run asks for them, because an
-   * order does not wait for answers of agents.
+   * Returns warnings about other activity on both servers. Only a dry run asks for them, because a
+   * request does not wait for answers of agents.
    */
   private List<PreflightWarning> warnings(ClusterId cluster, NodeId from, NodeId to) {
     List<Optional<ServerActivity>> found = inquiry.of(cluster, List.of(from, to));

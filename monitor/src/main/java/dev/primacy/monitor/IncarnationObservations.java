@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Facts that the agent has observed since its server's last start, such as the loaded durability
- * rule and the final WAL end. A single query cannot show them. They are forgotten when a new
+ * rule and the final WAL end. A single query cannot show them. They are discarded when a new
  * incarnation begins.
  */
 public final class IncarnationObservations {

@@ -92,7 +92,7 @@ final class LocalCommitProbe implements AutoCloseable {
       idleUntil = Deadline.in(PAUSE_WHILE_IDLE);
       committed.accept(Duration.ofNanos(System.nanoTime() - since));
     } catch (SQLException e) {
-      // If the server accepts no session, the regular looks notice it.
+      // If the server accepts no session, the regular observations notice it.
       close();
     } finally {
       committingSince = null;

@@ -92,7 +92,7 @@ public final class LocalFactsCollector implements AutoCloseable {
     }
   }
 
-  /** Returns what the last look has found only for operators. */
+  /** Returns what the last observation has found only for operators. */
   public ServerDetails details() {
     return details.build();
   }
@@ -206,12 +206,12 @@ public final class LocalFactsCollector implements AutoCloseable {
     }
   }
 
-  /** Returns the walsenders of the last look through which a standby could count twice. */
+  /** Returns the walsenders of the last observation through which a standby could count twice. */
   public List<ServerState.Sender> mayCountTwice() {
     return silent.mayCountTwice(notes.proven().map(p -> p.rule().required()).orElse(0));
   }
 
-  /** Returns the walsenders whose standbys were silent at the last look at a primary. */
+  /** Returns the walsenders whose standbys were silent at the last observation of a primary. */
   public List<Integer> goneStandbys() {
     return silent.gone();
   }

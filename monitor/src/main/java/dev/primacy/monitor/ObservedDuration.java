@@ -3,8 +3,8 @@ package dev.primacy.monitor;
 import java.time.Duration;
 
 /**
- * Measures how long a condition has been observed to last. Each look adds the time since the
- * previous look, but at most two heartbeats. A longer gap means that this process, and perhaps the
+ * Measures how long a condition has been observed to last. Each observation adds the time since the
+ * previous observation, but at most two heartbeats. A longer gap means that this process, and perhaps the
  * whole host, was suspended. That time says nothing about the condition.
  *
  * <p>Not thread-safe.
@@ -34,7 +34,7 @@ public final class ObservedDuration {
     return Duration.ofNanos(nanos);
   }
 
-  /** Returns how much of the time between two looks counts as observed. */
+  /** Returns how much of the time between two observations counts as observed. */
   public static Duration between(long earlierNanos, long laterNanos, Duration most) {
     return Duration.ofNanos(Math.min(laterNanos - earlierNanos, most.toNanos()));
   }

@@ -23,7 +23,7 @@ final class SilentStandbys {
   private List<Silence> all = List.of();
   private long lookedAt;
 
-  /** Takes one look at the walsenders into account. */
+  /** Takes one observation of the walsenders into account. */
   void see(List<Sender> senders, long nowNanos) {
     Duration step = ObservedDuration.between(lookedAt, nowNanos, ObservedDuration.MOST_PER_LOOK);
     lookedAt = nowNanos;

@@ -1,5 +1,5 @@
 /**
- * Observes PostgreSQL servers: the agent's looks at its own server, probes of other servers over
+ * Observes PostgreSQL servers: the agent's observations of its own server, probes of other servers over
  * new connections, and the activity that a switchover would disturb.
  */
 @NullMarked

@@ -89,7 +89,7 @@ class IncarnationObservationsTest {
   void whatAnArchiveBroughtIsKnownOnlyWhenItIsReplayed() {
     notes.see(restoring(100, 100));
     neverSettles(detached(Optional.of(100L), 100, Optional.empty()));
-    // At the first look that finds it parked, the startup process may still be about to use the
+    // At the first observation that finds it parked, the startup process may still be about to use the
     // archive.
     ServerState parked = detached(Optional.of(100L), 160, Optional.of(160L));
     assertThat(new IncarnationObservations().settledEnd(parked)).isPresent();

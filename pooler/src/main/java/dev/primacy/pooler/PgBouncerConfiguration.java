@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /**
  * Tells from which file PgBouncer takes each database. PgBouncer's console does not show that, so a
- * forgotten {@code %include} would otherwise be noticed only after the primary has changed.
+ * missing {@code %include} would otherwise be noticed only after the primary has changed.
  */
 final class PgBouncerConfiguration {
 

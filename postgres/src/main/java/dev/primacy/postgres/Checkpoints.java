@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the checkpoints that are ordered, one at a time in a thread of its own. A checkpoint may
- * take minutes, and the agent must still look at the server meanwhile.
+ * take minutes, and the agent must still observe the server meanwhile.
  */
 public final class Checkpoints implements AutoCloseable {
 

@@ -53,7 +53,7 @@ public record HistoryFiles(Path wal) {
 
   private record Parsed(String text, List<Fork> forks, SortedMap<Integer, Long> ids) {}
 
-  // Each look at the server reads the same file several times, and it grows with every promotion.
+  // Each observation of the server reads the same file several times, and it grows with every promotion.
   private static volatile Parsed lastParsed = new Parsed("", List.of(), new TreeMap<>());
 
   public Path file(int timeline) {
@@ -84,7 +84,7 @@ public record HistoryFiles(Path wal) {
   }
 
   String text(int timeline) throws IOException {
-    // The first timeline seldom has a file, and an exception at each look would be slow.
+    // The first timeline seldom has a file, and an exception at each observation would be slow.
     return timeline == FIRST && !exists(FIRST) ? "" : DurableFiles.read(file(timeline)).orElse("");
   }
 

@@ -44,7 +44,7 @@ public final class LocalInstance implements AutoCloseable {
 
   /**
    * Takes over the parameters and client rules of a changed configuration. They reach the server
-   * with the next look. May be called from any thread.
+   * with the next observation. May be called from any thread.
    */
   public synchronized void reconfigure(LocalServerSettings changed) {
     written = written.with(changed.parameters(), changed.hba());
@@ -79,7 +79,7 @@ public final class LocalInstance implements AutoCloseable {
   }
 
   /**
-   * Sets the time limit for answers. It is short for a look at the server. It is longer for an
+   * Sets the time limit for answers. It is short for an observation of the server. It is longer for an
    * effect, which may have to wait for a file sync on a busy disk.
    */
   public void answerWithin(Duration answer) {
@@ -91,9 +91,9 @@ public final class LocalInstance implements AutoCloseable {
   }
 
   /**
-   * Begins a look at the server.
+   * Begins an observation of the server.
    *
-   * @param duringEffect whether an effect waits meanwhile, so that the look needs its own session
+   * @param duringEffect whether an effect waits meanwhile, so that the observation needs its own session
    */
   public void beginLook(boolean duringEffect) {
     looking = true;
@@ -106,7 +106,7 @@ public final class LocalInstance implements AutoCloseable {
     aside = false;
   }
 
-  /** Like {@link #postmaster}, but during a look it returns the one that the look has found. */
+  /** Like {@link #postmaster}, but during an observation it returns the one that the observation has found. */
   public Optional<Postmaster> recentPostmaster() throws IOException {
     Optional<Postmaster> found = lastFound;
     return looking && found.isPresent() ? found : postmaster();

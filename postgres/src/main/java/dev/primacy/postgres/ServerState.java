@@ -80,7 +80,7 @@ public record ServerState(
   // row contains one walsender, or none.
   // The flushed position is in the outermost select list, so it is read after all walsenders. If it
   // was read before them, a standby that keeps up would often seem to hold more WAL than its
-  // primary: under load, in one of twenty looks.
+  // primary: under load, in one of twenty observations.
   // A session of an agent can be a walsender, too (SuperuserSession), but it sends no WAL.
   private static final String SQL =
       """

@@ -165,7 +165,7 @@ class RoundTripTest {
         });
   }
 
-  /** A pledge contains only the generation of managers that the agent obeys from now on. */
+  /** A generation promise contains only the generation of managers that the agent obeys from now on. */
   @Test
   void aPledgeArrivesAsItWasSent() {
     Order pledge = Order.pledge(new RecoveryGeneration(3, Long.MIN_VALUE));

@@ -17,7 +17,7 @@ import java.util.TreeMap;
  *
  * @param deleted for each name, the last cluster that was deleted under it
  * @param featureLevel the level of commands that every manager understands
- * @param orders the latest orders of operators, newest last
+ * @param orders the latest requests of operators, newest last
  */
 public record AllClusters(
     SortedMap<ClusterId, ClusterState> byId,

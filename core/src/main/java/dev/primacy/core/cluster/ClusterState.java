@@ -46,7 +46,7 @@ import java.util.OptionalLong;
  * @param generation the generation of the managers that decide on this cluster
  * @param systemId PostgreSQL's system identifier, once the first node is created
  * @param epoch the newest epoch that was begun
- * @param reigns the last confirmed reign and each one chosen since, oldest first
+ * @param reigns the last confirmed primary epoch and each one chosen since, oldest first
  * @param lastGrant the highest grant number given; none is ever given twice
  * @param failovers the number of automatic failovers in succession; a primary that lasts or an
  *     operator sets it back to 0 (see {@link Policy.Budget})
@@ -98,7 +98,7 @@ public record ClusterState(
   }
 
   /**
-   * The reign of the current epoch. Empty before the first primary, and from the beginning of an
+   * The current epoch with its primary. Empty before the first primary, and from the beginning of an
    * epoch until its primary is chosen.
    */
   public Optional<Reign> reign() {
@@ -114,7 +114,7 @@ public record ClusterState(
 
   /**
    * Whether the primary needs a lease: the policy has one, and a rule with W = 0 may be in effect.
-   * A reinstated primary keeps the rules of its earlier reign until it has loaded the new one.
+   * A reinstated primary keeps the rules of its earlier primary epoch until it has loaded the new one.
    */
   public boolean isLeased(NodeId primary) {
     return policy.lease().isPresent()
@@ -126,7 +126,7 @@ public record ClusterState(
     return policy.budget().failovers() - failovers;
   }
 
-  /** The last confirmed reign, which is the one that subscribers see. */
+  /** The last confirmed primary epoch, which is the one that subscribers see. */
   public Optional<Reign> confirmed() {
     return reigns.isEmpty() || operation instanceof Bootstrapping
         ? Optional.empty()
@@ -295,7 +295,7 @@ public record ClusterState(
   }
 
   /**
-   * Whether commits can wait for enough other standbys. Then an operator may order a rebuild of a
+   * Whether commits can wait for enough other standbys. Then an operator may request a rebuild of a
    * standby although its data are evidence. The order takes its grant at once, so it leaves the
    * durability rule. Its data are replaced only after that, when {@link #mayLoseData} allows it.
    */

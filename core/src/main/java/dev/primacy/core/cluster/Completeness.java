@@ -25,7 +25,7 @@ public sealed interface Completeness {
     };
   }
 
-  /** Candidates vouch for at least |A| - W + 1 grants of the rule. */
+  /** Candidates are evidence for at least |A| - W + 1 grants of the rule. */
   record VouchedFor(Epoch epoch, FencingEvidence.Count count) implements Completeness {}
 
   /**

@@ -43,7 +43,7 @@ public record Entry(Change change, long atMillis) {
       }
     }
 
-    /** Records an order of an operator, after it was accepted or refused. */
+    /** Records a request of an operator, after it was accepted or refused. */
     record RecordOrder(RecordedOrder order) implements Change {}
 
     /** Records that every manager understands the commands up to this level. */

@@ -3,11 +3,11 @@ package dev.primacy.core.cluster;
 import java.util.Optional;
 
 /**
- * An operator's order to replace the primary when there is no automatic failover, for example
+ * An operator's request to replace the primary when there is no automatic failover, for example
  * because evidence is missing. The operator's statements replace the missing evidence, for one
  * epoch only.
  *
- * @param epoch the epoch that the order begins, and with which it ends
+ * @param epoch the epoch that the request begins, and with which it ends
  * @param from the primary that is to be replaced
  * @param fromIsDown whether the operator states that {@code from} is down, and stays down until it
  *     reaches the managers
@@ -27,7 +27,7 @@ public record ForcedFailover(
    *
    * @param bytes the most that may be lost of the WAL that {@code from} is known to have written
    * @param seen how far {@code from} was known to have written at that time; empty if this was
-   *     unknown, which the operator was told
+   *     unknown, as the operator was shown
    */
   public record Accepted(long bytes, Optional<Position> seen) {
     public Accepted {

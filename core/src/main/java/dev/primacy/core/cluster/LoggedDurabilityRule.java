@@ -24,13 +24,13 @@ public record LoggedDurabilityRule(
 
   /**
    * The least WAL that a candidate must hold for a rule with W = 0, where no synchronous standby
-   * can vouch for commits.
+   * is evidence for commits.
    */
   public sealed interface Floor {
     /** A position that was flushed when the rule was loaded. */
     record At(Position position) implements Floor {}
 
-    /** Any WAL of the timeline on which the reign began. */
+    /** Any WAL of the timeline on which the primary epoch began. */
     record FirstWal(Timeline timeline) implements Floor {}
 
     /** The epoch marker, which is the row in {@code primacy.epoch}. */

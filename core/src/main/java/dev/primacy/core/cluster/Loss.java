@@ -7,7 +7,7 @@ import java.util.Optional;
  *
  * @param primary the node whose commits may be lost
  * @param timeline the timeline on which it wrote them
- * @param grant the number under which it vouches for its data of that reign
+ * @param grant the number under which it is evidence for its data of that primary epoch
  * @param kept the position up to which the chosen node holds its WAL
  * @param bytes how much WAL it had written beyond {@code kept}; empty until its agent has reported
  *     it
@@ -15,7 +15,7 @@ import java.util.Optional;
 public record Loss(NodeId primary, Timeline timeline, long grant, Lsn kept, Optional<Long> bytes) {
 
   /**
-   * The possible loss of a reign's commits through a choice; empty if evidence shows that none are
+   * The possible loss of a primary epoch's commits through a choice; empty if evidence shows that none are
    * lost.
    */
   static Optional<Loss> of(Reign reign, PrimaryChoice choice) {

@@ -22,7 +22,7 @@ public sealed interface Operation {
    * A switchover is announced. The primary still serves, and runs a checkpoint so that it can stop
    * quickly.
    *
-   * @param index the log index of the order, which is also the operation's number
+   * @param index the log index of the request, which is also the operation's number
    */
   record PreparingSwitchover(Switchover order, long index) implements Operation {}
 
@@ -40,7 +40,7 @@ public sealed interface Operation {
    *
    * @param index the log index at which this phase began; only standbys detached under this index
    *     or a later one count as candidates
-   * @param preferred the node that an operator's order, or its abort, prefers if that is as safe
+   * @param preferred the node that an operator's request, or its abort, prefers if that is as safe
    * @param forced the operator's statements that replace missing evidence
    */
   record ChoosingPrimary(

@@ -5,7 +5,7 @@ import java.util.Optional;
 
 /**
  * What went wrong in an operation. The log holds this code and its values, and the command line
- * makes a sentence of them. In a switchover, "primary" and "target" are the nodes of its order.
+ * makes a sentence of them. In a switchover, "primary" and "target" are the nodes of its request.
  *
  * @param verdict the verdict on the primary, for {@link Kind#PRIMARY_NOT_HEALTHY}
  * @param bytes how much WAL the target had to replay, for {@link Kind#TARGET_BEHIND}; otherwise 0
@@ -31,7 +31,7 @@ public record OperationProblem(
     CHECKPOINT_TOO_SLOW,
     POOLER_NOT_PAUSED,
 
-    // The switchover went wrong after the old primary was told to stop.
+    // The switchover went wrong after the old primary was ordered to stop.
     PRIMARY_AGENT_SILENT,
     TARGET_AGENT_SILENT,
     PRIMARY_NOT_STOPPED,

@@ -8,7 +8,7 @@ import java.util.Optional;
  *
  * @param id the log index at which it began, by which operators refer to it
  * @param epoch the epoch that it began, or would have begun
- * @param planned the operator's order, if it was a switchover
+ * @param planned the operator's request, if it was a switchover
  * @param begunAtMillis the proposer's wall clock when it began, for display
  * @param confirmedAtMillis the proposer's wall clock when it ended; 0 until then
  * @param problem what went wrong, such as the reason for which a switchover was aborted

@@ -10,7 +10,7 @@ public enum RebuildReason {
   MISSED_RECOVERY,
   /** The primary has removed WAL that the node still needs. */
   WAL_REMOVED,
-  /** An operator ordered it. */
+  /** An operator requested it. */
   ORDERED,
   /** It has diverged before CONFIRM, and its data must stay intact until a clone is complete. */
   DIVERGED_BUT_NEEDED

@@ -11,10 +11,10 @@ import java.util.stream.Stream;
  * One node's time as primary, with its epoch and timeline.
  *
  * @param decision the log index of the decision that began it
- * @param grant the number under which the primary vouches for the data of its own reign. Like a
+ * @param grant the number under which the primary is evidence for the data of its own primary epoch. Like a
  *     synchronous standby's grant, it is void once the node was wiped
  * @param start the position that was recorded when the node was chosen
- * @param lineage the history that the reign's WAL continues; complete once the reign is confirmed
+ * @param lineage the history that the primary epoch's WAL continues; complete once the primary epoch is confirmed
  * @param rules every durability rule that may be in effect, oldest first, including the active one
  * @param fenced whether there is fencing evidence against this primary, which stays valid for all
  *     later epochs
@@ -52,7 +52,7 @@ public record Reign(
    * mixture if that allows more than they do (protocol: Order of change).
    *
    * @param reigns all since the last confirmed one. A reinstated primary changes from the rules of
-   *     its earlier reign
+   *     its earlier primary epoch
    */
   public List<LoggedDurabilityRule> rulesToProve(List<Reign> reigns) {
     return Stream.concat(rules.stream(), mixture(reigns).stream()).toList();
@@ -80,7 +80,7 @@ public record Reign(
     if (required.getMax() <= 1) {
       return Optional.empty();
     }
-    // A node that vouches for its oldest grant also vouches for its later ones.
+    // A node that is evidence for its oldest grant is also evidence for its later ones.
     SortedMap<NodeId, SyncStandbyGrant> oldest = new TreeMap<>();
     naming.forEach(r -> r.syncStandbys().forEach(grant -> oldest.putIfAbsent(grant.node(), grant)));
     DurabilityRule mixed = DurabilityRule.any(required.getMin(), oldest.values());

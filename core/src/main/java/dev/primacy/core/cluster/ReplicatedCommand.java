@@ -97,7 +97,7 @@ public sealed interface ReplicatedCommand {
   record OrderRebuild(NodeId node, RebuildReason reason) implements ReplicatedCommand {}
 
   /**
-   * Sets the count of automatic failovers back to 0. An operator ordered it, or a primary has
+   * Sets the count of automatic failovers back to 0. An operator requested it, or a primary has
    * lasted for long enough.
    */
   record ResumeFailovers() implements ReplicatedCommand {}

@@ -1,9 +1,9 @@
 package dev.primacy.core.cluster;
 
 /**
- * An operator's order to move the primary to another node while nothing is wrong with it.
+ * An operator's request to move the primary to another node while nothing is wrong with it.
  *
- * @param from the primary at the time of the order
+ * @param from the primary at the time of the request
  * @param requestedBy the name of the operator, for the audit record
  */
 public record Switchover(NodeId from, NodeId to, String requestedBy) {

@@ -200,7 +200,7 @@ public final class Controller {
 
   /**
    * Lets every agent try to connect to every other node, and repeats that, while a new primary
-   * waits for its standbys in vain. The results show whether the fault lies with that node alone.
+   * still waits for its standbys. The results show whether the fault lies with that node alone.
    */
   private void askForConnections(ClusterView view, MonoTime now, List<ControllerOutput> outputs) {
     Duration renewal = view.times().grace().dividedBy(PROBES_PER_GRACE);
@@ -295,7 +295,7 @@ public final class Controller {
 
   private Order order(OrderStamp stamp, NodeId node, Goal goal, MonoTime now) {
     Optional<ReportsToConfirmedLeader.Heard> known = proof.of(node);
-    // A lease answers only a request from before the last proof of leadership. Otherwise a deposed
+    // A lease answers only a request from before the last proof of leadership. Otherwise a former
     // leader could go on renewing it, while the new leader takes it for expired.
     Optional<ReportsToConfirmedLeader.Heard> asking =
         safeguards.isOn(LEASE_NEEDS_PROVEN_LEADER)

@@ -6,7 +6,7 @@ import dev.primacy.core.node.AgentReport;
 /**
  * Whether the managers accept an agent that connects, or why they reject it.
  *
- * <p>An agent without a state file vouches for nothing and may be configured with the wrong name.
+ * <p>An agent without a state file is no evidence and may be configured with the wrong name.
  * Rejecting it before it enrols changes nothing.
  *
  * <p>An agent with a state file is always accepted, because its data may be needed. If two such

@@ -59,7 +59,7 @@ final class CandidateProof {
   private final OperatorEvidence statement;
   private final boolean leaseAwaited;
 
-  /** Checks every reign since the last confirmed one. */
+  /** Checks every primary epoch since the last confirmed one. */
   CandidateProof(ClusterView view, List<FailoverCandidate> candidates) {
     this(view, candidates, true);
   }
@@ -242,7 +242,7 @@ final class CandidateProof {
     return gaps;
   }
 
-  /** A durability rule without evidence of completeness, and the standbys that vouch under it. */
+  /** A durability rule without evidence of completeness, and the standbys that count for it. */
   record Gap(Reign reign, LoggedDurabilityRule rule, List<NodeId> vouching) {}
 
   /**
@@ -285,7 +285,7 @@ final class CandidateProof {
 
   /**
    * Looks for evidence in the position at which the old primary stopped. Its agent reports that
-   * position and vouches for the data. The position is final: the agent has promised the new epoch,
+   * position and still has the same data. The position is final: the agent has promised the new epoch,
    * so it does not start the server as a primary again.
    */
   private Optional<Completeness> finalPosition(Reign reign) {
@@ -415,7 +415,7 @@ final class CandidateProof {
    * commit may be on c alone, so b is not enough.
    */
   private List<LoggedDurabilityRule> inEffect(Reign reign) {
-    // The marker is written after the reign's rule has replaced those of earlier reigns.
+    // The marker is written after the primary epoch's rule has replaced those of earlier primary epochs.
     boolean marked = recruits.stream().anyMatch(r -> r.marker().equals(reign.epoch()));
     return reign.rulesToProve(marked ? List.of(reign) : reigns).stream()
         .filter(r ->

@@ -39,7 +39,7 @@ import java.util.TreeMap;
  * @param shortSince since when fewer standbys have had a walsender than the newest durability rule
  *     requires; empty while there are enough
  * @param unacknowledged WAL that the primary has flushed and too few standbys have acknowledged
- * @param lastSampled the WAL end of the newest reign's primary when it was last seen running; empty
+ * @param lastSampled the WAL end of the newest chosen primary when it was last seen running; empty
  *     if it ended too long after that
  * @param unseenBytes the most bytes of WAL that it may have written since; empty if unknown
  * @param leaseEnds when the lease of each earlier primary has certainly expired, by this manager's
@@ -127,7 +127,7 @@ public record ClusterView(
   /**
    * Whether a node that the log knows has an agent without a state file, which may still appear.
    * After a power cut, its volume may be mounted late. If the agent enrolled as a new one, the node
-   * would vouch for no commit any more, and a cluster whose nodes all do so cannot have a primary
+   * would be evidence for no commit any more, and a cluster whose nodes all do so cannot have a primary
    * without an operator.
    *
    * <p>If the server runs, its host did not just start. Then the agent must enrol at once, because

@@ -94,7 +94,7 @@ record FailoverCandidate(
   }
 
   /**
-   * Whether the standby is on the reign's timeline, but lacks WAL from before it: the promotion
+   * Whether the standby is on the primary epoch's timeline, but lacks WAL from before it: the promotion
    * ended at a damaged record. It would outrank nodes that hold more acknowledged commits.
    */
   private static boolean beganTooEarly(Reign reign, ObservedServer.Standby standby) {
@@ -116,7 +116,7 @@ record FailoverCandidate(
       return standby;
     }
     // A stopped server can report the end of its WAL only after a start. Until then, assume the
-    // last position that is known of the reign.
+    // last position that is known of the primary epoch.
     Optional<Position> end = view.lastSampled().or(() -> view.state().reign().map(r -> r.start()));
     return end.map(position ->
         new FailoverCandidate(

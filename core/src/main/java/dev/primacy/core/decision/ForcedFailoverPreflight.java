@@ -64,8 +64,8 @@ public record ForcedFailoverPreflight(
    * A durability rule under which the node may lack acknowledged commits.
    *
    * @param rule the rule as text
-   * @param vouching its standbys that vouch for everything they acknowledged
-   * @param needed how many of them must vouch to prove that the node holds every commit
+   * @param vouching its standbys that still hold everything they acknowledged
+   * @param needed how many of them are needed to prove that the node holds every commit
    */
   public record Gap(long epoch, long number, String rule, List<NodeId> vouching, int needed) {}
 

@@ -22,7 +22,7 @@ record MissingWal(FailoverCandidate candidate, Optional<Position> seen, long atL
    */
   static MissingWal of(
       ClusterView view, Reign reign, FailoverCandidate candidate, Optional<Position> told) {
-    // If a later reign began with a promotion, its start includes everything of this reign. So no
+    // If a later primary epoch began with a promotion, its start includes everything of this primary epoch. So no
     // more than that can be missing. A later reinstatement does not count: that primary keeps its
     // earlier durability rules until it has loaded the new one.
     Optional<Reign> later =
@@ -45,7 +45,7 @@ record MissingWal(FailoverCandidate candidate, Optional<Position> seen, long atL
   }
 
   /**
-   * Returns the WAL ends of the other nodes on the reign's timeline. They received that WAL from
+   * Returns the WAL ends of the other nodes on the primary epoch's timeline. They received that WAL from
    * its primary.
    */
   private static Stream<Position> others(

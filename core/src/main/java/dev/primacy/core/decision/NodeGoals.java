@@ -113,8 +113,8 @@ public final class NodeGoals {
   }
 
   /**
-   * Whether a running old primary can be reinstated. It must vouch for its own reign, be on that
-   * reign's timeline, and still be able to write to its disk.
+   * Whether a running old primary can be reinstated. It must be evidence for its own primary epoch, be on that
+   * primary epoch's timeline, and still be able to write to its disk.
    */
   private static boolean mayLeadOn(
       ClusterView view, Reign reign, AgentReport report, ObservedServer.Primary primary) {

@@ -34,7 +34,7 @@ final class PeerConnections {
     return tried(node).anyMatch(e -> e.getValue().answer() == ProbeResult.Answer.MUTE);
   }
 
-  /** The nodes that have recently tried in vain to connect to {@code node}. */
+  /** The nodes that have recently failed to connect to {@code node}. */
   List<NodeId> failedTo(NodeId node) {
     return failures(node).map(Map.Entry::getKey).toList();
   }

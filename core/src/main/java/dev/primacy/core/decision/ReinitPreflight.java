@@ -5,7 +5,7 @@ import dev.primacy.core.cluster.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import java.util.Optional;
 
-/** Checks whether an operator may order that a node's data are replaced by a copy. */
+/** Checks whether an operator may request that a node's data are replaced by a copy. */
 public final class ReinitPreflight {
 
   /** What prevents it. */

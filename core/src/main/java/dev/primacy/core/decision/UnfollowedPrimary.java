@@ -58,7 +58,7 @@ public final class UnfollowedPrimary {
     List<Reign> reigns = view.state().reigns();
     NodeId primary = reigns.getLast().primary();
     PeerConnections connections = PeerConnections.of(view);
-    // The first of these reigns is the last confirmed one.
+    // The first of these primary epochs is the last confirmed one.
     boolean isFirstAttempt =
         reigns.stream().skip(1).allMatch(reign -> reign.primary().equals(primary));
     boolean othersAreReached =

@@ -9,11 +9,11 @@ import java.util.Optional;
  *
  * <p>Each {@link Look}, {@link Save} and {@link Perform} is answered by one event. The loop asks
  * for one of them at a time, and other events may wait until then. Only {@link LongRunningEffects}
- * run beside the loop, which keeps looking at the server meanwhile.
+ * run beside the loop, which keeps observing the server meanwhile.
  */
 public sealed interface AgentAction {
 
-  /** Look at the local server. */
+  /** Observe the local server. */
   record Look() implements AgentAction {}
 
   /**

@@ -9,7 +9,7 @@ public sealed interface AgentEvent {
   /** A manager whose Raft group has a leader answered this agent. */
   record ManagerHeard() implements AgentEvent {}
 
-  /** The postmaster ended, or something else changed that makes a look worthwhile. */
+  /** The postmaster ended, or something else changed that makes an observation worthwhile. */
   record ServerChanged() implements AgentEvent {}
 
   /** The time that {@link AgentAction.WakeAt} named has come. An early event does no harm. */

@@ -25,8 +25,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The agent's control loop, without any I/O. It takes orders, looks at the server, reports, carries
- * out the next step, and looks again.
+ * The agent's control loop, without any I/O. It takes orders, observes the server, reports, carries
+ * out the next step, and observes again.
  *
  * <p>The agent's process runs it with a thread, a state file and PostgreSQL. The simulator runs it
  * with virtual time, and with faults between any two steps. Not thread-safe: one thread owns it.
@@ -34,11 +34,11 @@ import java.util.Optional;
 public final class AgentLoop {
 
   /**
-   * How often the loop looks at the server.
+   * How often the loop observes the server.
    *
-   * @param heartbeat the longest time between two looks, and between two reports. A standby that is
-   *     as ordered and has not changed since the last look waits twice as long
-   * @param brisk the time between two looks after the loop did something, because more is about to
+   * @param heartbeat the longest time between two observations, and between two reports. A standby that is
+   *     as ordered and has not changed since the last observation waits twice as long
+   * @param brisk the time between two observations after the loop did something, because more is about to
    *     change
    * @param relaxed replaces {@code brisk} for a primary that takes writes as ordered, and for a
    *     standby that has just begun to stream. That leaves the processor to returning applications
@@ -71,7 +71,7 @@ public final class AgentLoop {
 
   private boolean looking;
   private MonoTime lookBegan = new MonoTime(0);
-  // Whether the current look began before the last effect ended. It may have seen the old or the
+  // Whether the current observation began before the last effect ended. It may have seen the old or the
   // new state, so the loop ignores its result.
   private boolean tooEarly;
   private Optional<Saving> saving = Optional.empty();
@@ -135,7 +135,7 @@ public final class AgentLoop {
     return actions;
   }
 
-  /** The step that followed from the last look. */
+  /** The step that followed from the last observation. */
   public NodeControllerResult step() {
     return step;
   }
@@ -160,7 +160,7 @@ public final class AgentLoop {
 
   /**
    * Reports the facts before acting on them, so that the managers learn of a server's exit at once.
-   * The report bears the time at which the look began: the agent may have stalled since.
+   * The report bears the time at which the observation began: the agent may have stalled since.
    */
   private void goBy(LocalFacts facts, MonoTime now, List<AgentAction> actions) {
     if (acting.isPresent()) {
@@ -199,7 +199,7 @@ public final class AgentLoop {
 
   /**
    * Whether the managers may wait for a change of a server that is as ordered. If not, frequent
-   * looks would only slow a promotion down.
+   * observations would only slow a promotion down.
    */
   private boolean isChangeAwaited(ObservedServer server) {
     if (server instanceof ObservedServer.Standby standby) {
@@ -295,7 +295,7 @@ public final class AgentLoop {
     }
   }
 
-  /** A commit or a checkpoint may wait for minutes. Frequent looks would starve a slow host. */
+  /** A commit or a checkpoint may wait for minutes. Frequent observations would starve a slow host. */
   private void beBriskUnlessRepeated(LocalEffect effect, MonoTime now) {
     if (lastEffect.filter(effect::equals).isEmpty()) {
       beBrisk(now);
@@ -308,7 +308,7 @@ public final class AgentLoop {
   }
 
   /**
-   * Sets the time of the next look. The pause is never longer than {@code longest}, so that a
+   * Sets the time of the next observation. The pause is never longer than {@code longest}, so that a
    * failing effect does not make the agent look dead.
    */
   private void rest(Duration longest, MonoTime now) {

@@ -8,13 +8,13 @@ import java.util.OptionalLong;
  * The agent's persistent state. The agent writes it to its state file, with fsync, before it
  * answers. The epoch of {@code accepted} is its promise to take part in no older epoch.
  *
- * @param born whether the agent has enrolled; before that it vouches for nothing, and obeys only
+ * @param born whether the agent has enrolled; before that it is no evidence, and obeys only
  *     {@link Goal.Enrol}
  * @param accepted the stamp of the newest order that was accepted
  * @param goal the goal of that order
  * @param birth the log index learned when the agent enrolled; it obeys no order issued up to there
  * @param forgotten the highest grant number known when the data was last wiped, cloned or rewound;
- *     the node vouches for no grant up to it
+ *     the node is evidence for no grant up to it
  * @param rebuilt the number of the last rebuild order that was completed
  * @param attempted the newest epoch in which a promotion was begun; an epoch never sees a second
  *     one
@@ -133,7 +133,7 @@ public record AgentMemory(
     return forgetting(forgotten, present, next);
   }
 
-  /** Like {@link #branding}, and no longer vouches for grants up to {@code highest}. */
+  /** Like {@link #branding}, and is no longer evidence for grants up to {@code highest}. */
   AgentMemory forgetting(long highest, OptionalLong present, long next) {
     // If an earlier token was never written, the data still have the one before it.
     long kept = present.isPresent() && owns(present.getAsLong()) ? present.getAsLong() : token;

@@ -17,7 +17,7 @@ import java.util.Optional;
 public sealed interface Goal {
 
   /**
-   * Start with an empty memory. Vouch for no grant up to {@code highestGrant}, and obey no order
+   * Start with an empty memory. Be evidence for no grant up to {@code highestGrant}, and obey no order
    * issued before this one.
    */
   record Enrol(long highestGrant) implements Goal {}
@@ -106,7 +106,7 @@ public sealed interface Goal {
    *
    * @param order the number of the rebuild order
    * @param source {@code host:port}
-   * @param highestGrant the highest grant number in the log; the rebuilt node vouches for none up
+   * @param highestGrant the highest grant number in the log; the rebuilt node is evidence for none up
    *     to it
    * @param cloneOnly whether the old data must stay intact until the copy is complete, because it
    *     may be the only second copy of acknowledged commits

@@ -17,14 +17,14 @@ import java.util.Optional;
 final class IsolationTimer {
 
   /**
-   * The longest time that counts between two looks at the server. After a longer gap the agent
+   * The longest time that counts between two observations of the server. After a longer gap the agent
    * itself did not run, and could have heard no one.
    */
   private static final Duration LONGEST_STEP = Duration.ofSeconds(1);
 
   private Duration lasting = Duration.ZERO;
   private Optional<MonoTime> lookedAt = Optional.empty();
-  // After Goal.Pledged a node goes on as before, so its last goal as primary still applies.
+  // After a mere promise, a node goes on as before, so its last goal as primary still applies.
   private Optional<Goal.BePrimary> lead = Optional.empty();
 
   /** Starts the measurement again, because a manager answered. */
@@ -32,7 +32,7 @@ final class IsolationTimer {
     lasting = Duration.ZERO;
   }
 
-  /** Takes one look at the server into account, and returns whether the server must stop. */
+  /** Takes one observation of the server into account, and returns whether the server must stop. */
   boolean endsReads(Goal goal, ObservedServer server, MonoTime now) {
     lead = leadUnder(goal);
     Duration step = lookedAt.map(now::since).orElse(Duration.ZERO);

@@ -2,13 +2,13 @@ package dev.primacy.core.node;
 
 /**
  * The local PostgreSQL server, as the agent observes and changes it. One thread does both, but
- * looks go on while one of the {@link LongRunningEffects} runs. The real server and the simulated
+ * observations go on while one of the {@link LongRunningEffects} runs. The real server and the simulated
  * one pass the same contract test.
  */
 public interface LocalServer {
 
   /**
-   * Looks at the server. It never blocks longer than its own short timeout, and does not throw when
+   * Observes the server. It never blocks longer than its own short timeout, and does not throw when
    * the server is in trouble.
    */
   LocalFacts look();

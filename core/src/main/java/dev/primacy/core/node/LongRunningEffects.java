@@ -14,10 +14,10 @@ import dev.primacy.core.node.LocalEffect.StopCleanly;
 import dev.primacy.core.node.LocalEffect.WriteMarker;
 
 /**
- * Tells which effects may take long. While one runs, the agent goes on looking and reporting. It
+ * Tells which effects may take long. While one runs, the agent goes on observing and reporting. It
  * gives the effect up if a newer order has made it pointless.
  *
- * <p>A detachment is not one of them. A look in the middle of it could find no WAL receiver,
+ * <p>A detachment is not one of them. An observation in the middle of it could find no WAL receiver,
  * although PostgreSQL starts one a moment later. The standby would then wrongly count as a failover
  * candidate.
  */

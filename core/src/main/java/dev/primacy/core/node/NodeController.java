@@ -38,7 +38,7 @@ import java.util.Optional;
  * The agent's decision logic, without any I/O. It derives the next step from the agent's promises,
  * the node's goal and the state of the server.
  *
- * <p>{@link AgentLoop} calls {@link #offer} with each order and {@link #next} with each look at the
+ * <p>{@link AgentLoop} calls {@link #offer} with each order and {@link #next} with each observation of the
  * server, and has the resulting step carried out. Not thread-safe: one thread owns it.
  */
 public final class NodeController {
@@ -132,7 +132,7 @@ public final class NodeController {
     isolation.end();
   }
 
-  /** Takes an order. The next look at the server decides whether the agent obeys it. */
+  /** Takes an order. The next observation of the server decides whether the agent obeys it. */
   public void offer(Order order, MonoTime now) {
     managerHeard();
     if (safeguards.isOff(REFUSE_OLDER_ORDERS) || !order.stamp().isBefore(memory.accepted())) {

@@ -6,10 +6,10 @@ package dev.primacy.core.node;
  */
 public sealed interface NodeControllerResult {
 
-  /** Save this memory, then look again. */
+  /** Save this memory, then observe again. */
   record Remember(AgentMemory memory) implements NodeControllerResult {}
 
-  /** Carry out this effect, then look again. */
+  /** Carry out this effect, then observe again. */
   record Do(LocalEffect effect) implements NodeControllerResult {}
 
   /** Do nothing but report, and wait for an order or a change. */

@@ -18,7 +18,7 @@ import java.util.Comparator;
  * </ol>
  *
  * <p>The parts compare in the order given. The generation comes first, because managers that lost
- * their log begin with new terms. Within an epoch, the term puts a new leader above a deposed one,
+ * their log begin with new terms. Within an epoch, the term puts a new leader above a former one,
  * and the index orders the decisions of one leader.
  *
  * @param index the log index, numbered by {@link RecoveryGeneration#numberOf}

@@ -19,7 +19,7 @@ import java.util.SortedMap;
  * <p>The primary's own agent comes first: if it reports an exit or a running server, no other
  * evidence is needed. If the agent is silent, or gets no answer from its server, the others decide.
  * The primary has then failed only if a majority of managers and every standby that can be asked
- * tried in vain. If the agent is silent, refused connections from a majority of managers are
+ * failed to reach it. If the agent is silent, refused connections from a majority of managers are
  * enough.
  *
  * <p>A single manager or standby that reaches the primary outweighs all others. So does a standby
@@ -56,7 +56,7 @@ public final class FailureDetector {
   /**
    * Returns the verdict on the node, with its evidence.
    *
-   * @param admission the grant number under which the node vouches for its own reign
+   * @param admission the grant number under which the node is evidence for its own primary epoch
    * @param office whether the node has already been promoted in this epoch
    * @param suspectedSince when this manager's suspicion began; empty if there is none
    */

@@ -22,7 +22,7 @@ import java.util.TreeMap;
  *     one may come from another incarnation
  * @param duplicate whether two agents claim to be this node at once
  * @param most the highest values that any report gave for its memory and its WAL
- * @param restoredBirth the birth of a memory that once reported less than {@code most}. Such a host
+ * @param restoredBirth the enrolment index of a memory that once reported less than {@code most}. Such a host
  *     was restored from an older copy, and counts as restored until its agent enrols anew. Empty if
  *     there was none
  * @param newbornSince since when an agent has reported that it found no state file; empty if it has
@@ -79,7 +79,7 @@ public record NodeObservations(
   /**
    * Drops the highest values if a newly enrolled agent does not reach them. They come from orders
    * of other managers then, and the node would count as restored for ever. Nothing rests on them:
-   * an agent that has just enrolled vouches for no commit.
+   * an agent that has just enrolled is evidence for no commit.
    */
   public NodeObservations beforeEnrolment(AgentReport enrolled) {
     return most.isMoreThan(enrolled)

@@ -100,7 +100,7 @@ final class ObservationsByOthers {
   }
 
   /**
-   * Whether every standby whose agent is heard has tried in vain to reach the node. After the time
+   * Whether every standby whose agent is heard has failed to reach the node. After the time
    * limit {@code grace}, missing results are no longer awaited.
    */
   boolean everyStandbyAskedInVain() {

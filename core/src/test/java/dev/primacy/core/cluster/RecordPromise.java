@@ -142,8 +142,8 @@ enum RecordPromise {
       long enrolled = step.before().nodes().find(node).orElseThrow().enrolled();
       List<LoggedDurabilityRule> rules = step.before().reigns().getLast().rules();
       DurabilityRule newest = rules.getLast().rule();
-      // Even before it is confirmed, the new primary holds all commits that older reigns
-      // acknowledged. So only the last reign's rules matter.
+      // Even before it is confirmed, the new primary holds all commits that older primary epochs
+      // acknowledged. So only the last primary epoch's rules matter.
       return step.before().primary().isPresent()
           && !step.before().primary().equals(Optional.of(node))
           && (rules.stream().noneMatch(rule -> rule.rule().names(node) && enrolled <= rule.number())
@@ -256,7 +256,7 @@ enum RecordPromise {
 
     /**
      * Whether another node is chosen as the first primary, because the first choice never became
-     * one. The reign and the rules of the first choice may then be dropped.
+     * one. The primary epoch and the rules of the first choice may then be dropped.
      */
     boolean isFoundedElsewhere() {
       return before.operation() instanceof Bootstrapping

@@ -5,7 +5,7 @@ import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.node.ObservedServer;
 
-/** Builds failover candidates; by default, each vouches for everything. */
+/** Builds failover candidates; by default, each is evidence for everything. */
 final class CandidateBuilder {
 
   private final NodeId node;

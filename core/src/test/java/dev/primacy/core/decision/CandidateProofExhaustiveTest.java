@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
  *
  * <p>The test covers all durability rules over three synchronous standbys with W from 0 to 3, alone
  * and with each other rule pending. It tries all sets of candidates, and all sets of candidates
- * that have forgotten their grants.
+ * that have void grants.
  */
 final class CandidateProofExhaustiveTest {
 
@@ -85,7 +85,7 @@ final class CandidateProofExhaustiveTest {
 
   /**
    * Whether each set of nodes that may have acknowledged a commit, under any of the rules, includes
-   * a candidate that vouches.
+   * a candidate that counts as evidence.
    */
   private boolean isEachAcknowledgedCommitHeld(List<DurabilityRule> rules, int vouching) {
     return acknowledgingSets(rules).allMatch(set -> (set & vouching) != 0);

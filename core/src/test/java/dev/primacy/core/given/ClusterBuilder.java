@@ -150,7 +150,7 @@ public final class ClusterBuilder {
             state.reigns().getLast().newestRule().number(), Optional.empty()));
   }
 
-  /** Sets the durability rules that may be in effect in the last reign, without commands. */
+  /** Sets the durability rules that may be in effect in the last primary epoch, without commands. */
   public ClusterBuilder inQuestion(List<LoggedDurabilityRule> rules) {
     return changeReign(state.reigns().getLast().timeline(), rules);
   }

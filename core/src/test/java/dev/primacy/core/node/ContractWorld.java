@@ -60,7 +60,7 @@ public interface ContractWorld extends AutoCloseable {
 
   /**
    * Lets {@code standby}, which does not stream, fetch WAL from the archive, as a standby set up by
-   * hand may do. Returns when the first of it is on the standby's disk, or was requested in vain.
+   * hand may do. Returns when the first of it is on the standby's disk, or was requested without success.
    */
   void restoreFromArchive(String standby);
 

@@ -115,7 +115,7 @@ final class IsolationTimerTest {
     assertThat(looks(agent, ALONE, 31)).isEqualTo(STOPS);
   }
 
-  /** Looks at the server once a second, and returns the result of the last look. */
+  /** Observes the server once a second, and returns the result of the last observation. */
   private static String looks(SteppedAgent agent, ObservedServer server, int times) {
     String last = "";
     for (int i = 0; i < times; i++) {

@@ -156,7 +156,7 @@ final class LeaseTest {
   }
 
   /**
-   * The lease has expired and the server is down, so the old lease must not affect the next reign.
+   * The lease has expired and the server is down, so the old lease must not affect the next primary epoch.
    */
   @Test
   void onceTheServerIsDownTheNextLeaseCounts() {

@@ -66,7 +66,7 @@ final class NodeControllerTest {
   }
 
   /**
-   * A deposed leader knows only the agent's earlier incarnation, and the newer leader does not
+   * A former leader knows only the agent's earlier incarnation, and the newer leader does not
    * repeat its order.
    */
   @Test

@@ -135,7 +135,7 @@ final class RebuildTest {
     assertThat(agent.step(new ObservedServer.Absent())).isEqualTo("rests: DATA_MISSED");
   }
 
-  /** An agent that no longer vouches for its old data. */
+  /** An agent that is no longer evidence for its old data. */
   private static SteppedAgent forgetful(LocalFacts found) {
     SteppedAgent agent = agent(remembering(REBUILD)).orderedAgain(DETACHED);
     agent.step(DETACHED);

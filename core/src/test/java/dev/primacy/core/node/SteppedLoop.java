@@ -95,7 +95,7 @@ final class SteppedLoop {
     return now.millisSince(reportedAt);
   }
 
-  /** Answers looks only when the test says so, from now on. */
+  /** Answers observations only when the test says so, from now on. */
   SteppedLoop looksSlowly() {
     slow = true;
     return this;

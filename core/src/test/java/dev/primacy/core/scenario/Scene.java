@@ -84,7 +84,7 @@ final class Scene {
     tell(leader, new ControllerInput.LeadershipGained(term));
   }
 
-  /** An operator orders a switchover to this node. */
+  /** An operator requests a switchover to this node. */
   void switchTo(String node) {
     Switchover order =
         new Switchover(state.primary().orElseThrow(), new NodeId(node), "an operator");
@@ -92,7 +92,7 @@ final class Scene {
   }
 
   /**
-   * An operator orders a failover to this node.
+   * An operator requests a failover to this node.
    *
    * @param words {@code for 40 bytes}, {@code a is down}, both or none
    */
