@@ -1,7 +1,7 @@
 package dev.primacy.agent;
 
 import dev.primacy.api.v1.ServerDetails;
-import dev.primacy.core.cluster.Position;
+import dev.primacy.core.wal.Position;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;

@@ -5,7 +5,7 @@ import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.node.AgentLoop;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.Goal;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.node.LongRunningEffects;

@@ -2,7 +2,7 @@ package dev.primacy.agent;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.MetricsPage;

@@ -1,10 +1,10 @@
 package dev.primacy.agent;
 
-import dev.primacy.core.cluster.Address;
-import dev.primacy.core.cluster.ClusterId;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
-import dev.primacy.postgres.LocalServerSettings;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.tls.TlsFiles;
 import java.util.List;
 import java.util.Optional;

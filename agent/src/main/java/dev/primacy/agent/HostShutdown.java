@@ -1,7 +1,7 @@
 package dev.primacy.agent;
 
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.Goal;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.node.ObservedServer;

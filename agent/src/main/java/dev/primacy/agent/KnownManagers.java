@@ -2,8 +2,8 @@ package dev.primacy.agent;
 
 import dev.primacy.api.v1.ManagerAddress;
 import dev.primacy.api.v1.ManagerList;
-import dev.primacy.core.cluster.Address;
-import dev.primacy.core.cluster.RecoveryGeneration;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.wire.ValueMapper;
 import java.util.Collections;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package dev.primacy.agent;
 
-import dev.primacy.core.cluster.Address;
-import dev.primacy.core.cluster.RecoveryGeneration;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package dev.primacy.agent;
 
-import dev.primacy.core.cluster.Address;
-import dev.primacy.core.cluster.RecoveryGeneration;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.RecoveryGeneration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.primacy.agent;
 
 import dev.primacy.api.v1.NodeStanding;
-import dev.primacy.core.cluster.Epoch;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.Goal;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.ObservedServer;
 import java.net.URI;
 import java.util.List;

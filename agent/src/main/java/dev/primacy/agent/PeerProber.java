@@ -2,7 +2,7 @@ package dev.primacy.agent;
 
 import dev.primacy.api.v1.PeerProbed;
 import dev.primacy.api.v1.ProbePeer;
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import dev.primacy.core.observation.ProbeResult.Answer;
 import dev.primacy.metrics.AgentMetric;
 import dev.primacy.metrics.Metrics;

@@ -1,7 +1,7 @@
 package dev.primacy.agent;
 
 import dev.primacy.api.v1.NodeStanding;
-import dev.primacy.core.cluster.Epoch;
+import dev.primacy.core.id.Epoch;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;

@@ -1,7 +1,7 @@
 package dev.primacy.agent;
 
 import dev.primacy.api.Refusal;
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedMap;

@@ -3,7 +3,7 @@ package dev.primacy.agent;
 import dev.primacy.client.KnownTopology;
 import dev.primacy.client.Topology;
 import dev.primacy.client.TopologyClient;
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import dev.primacy.monitor.AcknowledgedCommitProbe;
 import dev.primacy.os.Deadline;
 import java.io.IOException;

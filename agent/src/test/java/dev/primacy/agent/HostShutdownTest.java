@@ -6,7 +6,7 @@ import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.Goal;
+import dev.primacy.core.order.Goal;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;

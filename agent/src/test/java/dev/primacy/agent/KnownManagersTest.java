@@ -2,8 +2,8 @@ package dev.primacy.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Address;
-import dev.primacy.core.cluster.RecoveryGeneration;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.RecoveryGeneration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package dev.primacy.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.NodeStanding;
-import dev.primacy.core.cluster.Epoch;
+import dev.primacy.core.id.Epoch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;

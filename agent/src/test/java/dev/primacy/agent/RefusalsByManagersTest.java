@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.Refusal;
 import dev.primacy.api.Refusal.Reason;
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 

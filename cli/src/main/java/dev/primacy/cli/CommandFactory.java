@@ -1,5 +1,6 @@
 package dev.primacy.cli;
 
+import dev.primacy.cli.command.CommandContext;
 import java.lang.reflect.Constructor;
 import picocli.CommandLine;
 

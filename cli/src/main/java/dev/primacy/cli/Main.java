@@ -1,5 +1,6 @@
 package dev.primacy.cli;
 
+import dev.primacy.cli.command.CommandContext;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.io.PrintWriter;

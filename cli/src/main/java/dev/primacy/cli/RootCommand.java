@@ -1,5 +1,27 @@
 package dev.primacy.cli;
 
+import dev.primacy.cli.daemon.CertCommand;
+import dev.primacy.cli.daemon.CheckConfigCommand;
+import dev.primacy.cli.daemon.VirtualIpCommand;
+import dev.primacy.cli.daemon.AgentCommand;
+import dev.primacy.cli.managers.ManagersCommand;
+import dev.primacy.cli.cluster.RestartCommand;
+import dev.primacy.cli.playground.RehearseCommand;
+import dev.primacy.cli.cluster.ReinitCommand;
+import dev.primacy.cli.daemon.PoolerCommand;
+import dev.primacy.cli.inspect.DsnCommand;
+import dev.primacy.cli.cluster.ResumeCommand;
+import dev.primacy.cli.inspect.ExplainCommand;
+import dev.primacy.cli.cluster.FailoverCommand;
+import dev.primacy.cli.cluster.SwitchoverCommand;
+import dev.primacy.cli.inspect.HistoryCommand;
+import dev.primacy.cli.daemon.ManagerCommand;
+import dev.primacy.cli.cluster.ClusterCommand;
+import dev.primacy.cli.inspect.TopologyCommand;
+import dev.primacy.cli.cluster.RemoveNodeCommand;
+import dev.primacy.cli.inspect.CheckCommand;
+import dev.primacy.cli.inspect.StatusCommand;
+import dev.primacy.cli.playground.PlaygroundCommand;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.util.List;

@@ -1,6 +1,7 @@
 package dev.primacy.cli;
 
-import dev.primacy.manager.BuildVersion;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.manager.config.BuildVersion;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 

@@ -1,7 +1,7 @@
 package dev.primacy.localcluster;
 
 import dev.primacy.certificates.PrivateCa;
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.os.DurableFiles;

@@ -1,9 +1,9 @@
 package dev.primacy.localcluster;
 
-import dev.primacy.core.cluster.Address;
-import dev.primacy.core.cluster.ClusterId;
-import dev.primacy.core.cluster.ManagerId;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;

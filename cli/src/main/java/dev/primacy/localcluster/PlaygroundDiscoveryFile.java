@@ -1,6 +1,6 @@
 package dev.primacy.localcluster;
 
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

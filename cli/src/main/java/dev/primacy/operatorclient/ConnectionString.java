@@ -3,7 +3,7 @@ package dev.primacy.operatorclient;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyNode;
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;

@@ -14,7 +14,7 @@ import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyServiceGrpc;
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.ChannelCredentials;
 import io.grpc.ConnectivityState;

@@ -1,5 +1,6 @@
 package dev.primacy.cli;
 
+import dev.primacy.cli.command.CommandContext;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;

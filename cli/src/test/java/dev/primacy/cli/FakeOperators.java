@@ -61,7 +61,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A manager that answers from one imagined cluster, on a real port. */
-final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImplBase
+public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImplBase
     implements AutoCloseable {
 
   static final long FORGOTTEN = 1;
@@ -93,15 +93,15 @@ final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImplBase
             .start();
   }
 
-  static FakeOperators start() throws IOException {
+  public static FakeOperators start() throws IOException {
     return new FakeOperators();
   }
 
-  String address() {
+  public String address() {
     return "127.0.0.1:" + server.getPort();
   }
 
-  void refuse(Refusal.Reason reason, String message) {
+  public void refuse(Refusal.Reason reason, String message) {
     refusal = Optional.of(Refusal.of(reason, message));
   }
 
@@ -115,21 +115,21 @@ final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImplBase
   }
 
   /** What is done about lost managers. */
-  FakeRecovery recovery() {
+  public FakeRecovery recovery() {
     return recovery;
   }
 
-  void tell(StatusResponse next) {
+  public void tell(StatusResponse next) {
     status = next;
   }
 
   /** From now on something stands in the way of every switchover. */
-  void hinder(String found) {
+  public void hinder(String found) {
     hindrance = found;
   }
 
   /** From now on a switchover costs something. */
-  void warn(String found) {
+  public void warn(String found) {
     warnings =
         List.of(
             PreflightWarning.newBuilder()
@@ -139,31 +139,31 @@ final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImplBase
   }
 
   /** From now on every proof can be had. */
-  void proveAll() {
+  public void proveAll() {
     losesNothing = true;
   }
 
   /** No manager knows how far the old primary had come. */
-  void seeNothing() {
+  public void seeNothing() {
     isUnseen = true;
   }
 
   /** What becomes of every switchover. */
-  void endWith(Outcome by) {
+  public void endWith(Outcome by) {
     outcome = by;
   }
 
   /** How many switchovers were ordered. */
-  int ordered() {
+  public int ordered() {
     return ordered.get();
   }
 
   /** The nodes whose servers were restarted, in this order. */
-  List<String> restarted() {
+  public List<String> restarted() {
     return List.copyOf(restarted);
   }
 
-  String lastRequest() {
+  public String lastRequest() {
     return lastRequest;
   }
 

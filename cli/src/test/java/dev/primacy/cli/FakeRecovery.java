@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  * Stands for three managers: some have lost their directories, and only the agents still know the
  * cluster.
  */
-final class FakeRecovery extends RecoveryServiceGrpc.RecoveryServiceImplBase {
+public final class FakeRecovery extends RecoveryServiceGrpc.RecoveryServiceImplBase {
 
   private static final List<String> ALL = List.of("m1", "m2", "m3");
 
@@ -37,14 +37,14 @@ final class FakeRecovery extends RecoveryServiceGrpc.RecoveryServiceImplBase {
     this.tell = tell;
   }
 
-  synchronized void lose(String... managers) {
+  public synchronized void lose(String... managers) {
     lost.addAll(List.of(managers));
     isRecordLost = lost.size() > 1;
     tell.accept(status());
   }
 
   /** The agents of these nodes do not answer, and may know more. */
-  synchronized void miss(String... nodes) {
+  public synchronized void miss(String... nodes) {
     missing = List.of(nodes);
   }
 

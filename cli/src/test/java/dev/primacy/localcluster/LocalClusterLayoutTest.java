@@ -3,7 +3,7 @@ package dev.primacy.localcluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import dev.primacy.operatorclient.CommandFailure;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -2,7 +2,7 @@ package dev.primacy.localcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.PlaygroundDiscoveryFile.Running;
 import java.io.IOException;
 import java.nio.file.Files;

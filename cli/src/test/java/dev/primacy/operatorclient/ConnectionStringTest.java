@@ -2,7 +2,7 @@ package dev.primacy.operatorclient;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -15,7 +15,7 @@ import java.util.List;
  *     know this level
  * @param recent the latest hashes, oldest first
  */
-record AppliedState<S>(S state, long entries, int level, List<Checkpoint> recent) {
+public record AppliedState<S>(S state, long entries, int level, List<Checkpoint> recent) {
 
   /** Number of entries between two hashes of the state. */
   static final int INTERVAL = 100;
@@ -23,12 +23,12 @@ record AppliedState<S>(S state, long entries, int level, List<Checkpoint> recent
   // A hash returns through the log within a few entries of its checkpoint; the rest is reserve.
   private static final int KEPT = 8;
 
-  AppliedState {
+  public AppliedState {
     recent = List.copyOf(recent);
   }
 
   /** The first eight bytes of the SHA-256 of the state, after {@code entries} entries. */
-  record Checkpoint(long entries, long hash) {
+  public record Checkpoint(long entries, long hash) {
 
     static <S> Checkpoint of(ReplicatedStateMachine<?, S, ?> machine, S state, long entries) {
       return new Checkpoint(entries, hash(machine.writeState(state)));
@@ -43,7 +43,7 @@ record AppliedState<S>(S state, long entries, int level, List<Checkpoint> recent
     }
   }
 
-  static <S> AppliedState<S> initial(ReplicatedStateMachine<?, S, ?> machine) {
+  public static <S> AppliedState<S> initial(ReplicatedStateMachine<?, S, ?> machine) {
     return new AppliedState<>(machine.initial(), 0, StateMachineCodec.LEVEL, List.of());
   }
 
@@ -70,7 +70,7 @@ record AppliedState<S>(S state, long entries, int level, List<Checkpoint> recent
     return entries > 0 && entries % INTERVAL == 0;
   }
 
-  Checkpoint latestCheckpoint() {
+  public Checkpoint latestCheckpoint() {
     return recent.getLast();
   }
 }

@@ -1,6 +1,6 @@
 package dev.primacy.consensus;
 
-import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.core.id.ManagerId;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.ratis.protocol.RaftPeer;
@@ -34,7 +34,7 @@ public record Member(ManagerId id, long incarnation, String address, String api)
     return new Member(id, 1, address, api);
   }
 
-  static Member of(RaftPeer peer) {
+  public static Member of(RaftPeer peer) {
     String api = peer.getClientAddress();
     return new Member(
         manager(peer.getId()),
@@ -43,7 +43,7 @@ public record Member(ManagerId id, long incarnation, String address, String api)
         api == null ? "" : api);
   }
 
-  static ManagerId manager(RaftPeerId peer) {
+  public static ManagerId manager(RaftPeerId peer) {
     return new ManagerId(match(peer).group(1));
   }
 
@@ -64,16 +64,16 @@ public record Member(ManagerId id, long incarnation, String address, String api)
     return id + "." + incarnation;
   }
 
-  String host() {
+  public String host() {
     String host = address.substring(0, address.lastIndexOf(':'));
     return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
   }
 
-  int port() {
+  public int port() {
     return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
   }
 
-  RaftPeer peer() {
+  public RaftPeer peer() {
     // Equal priorities: a member that returns does not take leadership over by itself.
     // Ratis itself does not use the client address: RaftPortSecurity refuses such clients.
     return RaftPeer.newBuilder()

@@ -11,16 +11,16 @@ import org.apache.ratis.util.SizeInBytes;
  * its default: defaults may change with the library, and several are made for bulk data or point
  * into {@code /tmp}.
  */
-final class RaftSettings {
+public final class RaftSettings {
 
   /** The longest entry that Ratis replicates. A longer one would make the leader step down. */
   private static final int APPEND_LIMIT = 512 * 1024;
 
   /** The longest payload that is accepted. The rest is reserved for the data that Ratis adds. */
-  static final int ENTRY_LIMIT = APPEND_LIMIT - 4 * 1024;
+  public static final int ENTRY_LIMIT = APPEND_LIMIT - 4 * 1024;
 
   /** The highest number of submissions that may wait at once; further ones are refused. */
-  static final int PENDING_LIMIT = 256;
+  public static final int PENDING_LIMIT = 256;
 
   private final List<Setting> settings = new ArrayList<>();
 
@@ -29,7 +29,7 @@ final class RaftSettings {
 
   private RaftSettings() {}
 
-  static RaftSettings of(Member self, Path storage, Path removed) {
+  public static RaftSettings of(Member self, Path storage, Path removed) {
     RaftSettings settings = new RaftSettings();
     settings.place(self, storage, removed);
     settings.elect();
@@ -194,7 +194,7 @@ final class RaftSettings {
     return List.copyOf(settings);
   }
 
-  RaftProperties properties() {
+  public RaftProperties properties() {
     RaftProperties properties = new RaftProperties();
     settings.forEach(setting -> properties.set(setting.key(), setting.value()));
     return properties;

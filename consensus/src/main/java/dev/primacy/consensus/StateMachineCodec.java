@@ -19,19 +19,19 @@ import org.jspecify.annotations.Nullable;
  * <p>A command that no longer fits the state changes nothing on any manager. A command that this
  * build cannot read is different: a newer build would apply it, so this manager stops before it.
  */
-final class StateMachineCodec<E, S, R> {
+public final class StateMachineCodec<E, S, R> {
 
   /** The feature level of the entry format itself. A state machine may need a higher one. */
   static final int LEVEL = 1;
 
   private final ReplicatedStateMachine<E, S, R> machine;
 
-  StateMachineCodec(ReplicatedStateMachine<E, S, R> machine) {
+  public StateMachineCodec(ReplicatedStateMachine<E, S, R> machine) {
     this.machine = machine;
   }
 
   /** The effect of one committed entry on this manager. */
-  sealed interface Step<S> {
+  public sealed interface Step<S> {
 
     /**
      * The entry was applied.
@@ -55,7 +55,7 @@ final class StateMachineCodec<E, S, R> {
    * @param term the term in which the command was decided; {@link ReplicatedLog#ANY_TERM} if it is
    *     valid in any term
    */
-  byte[] command(E command, long term) {
+  public byte[] command(E command, long term) {
     return LogEntry.newBuilder()
         .setLevel(Math.max(LEVEL, machine.levelOf(command)))
         .setCommand(ByteString.copyFrom(machine.writeCommand(command)))
@@ -64,7 +64,7 @@ final class StateMachineCodec<E, S, R> {
         .toByteArray();
   }
 
-  byte[] confirmation() {
+  public byte[] confirmation() {
     return LogEntry.newBuilder()
         .setLevel(LEVEL)
         .setConfirm(Confirm.getDefaultInstance())
@@ -72,7 +72,7 @@ final class StateMachineCodec<E, S, R> {
         .toByteArray();
   }
 
-  byte[] stateHash(Checkpoint checkpoint) {
+  public byte[] stateHash(Checkpoint checkpoint) {
     return LogEntry.newBuilder()
         .setLevel(LEVEL)
         .setStateHash(write(checkpoint))
@@ -87,7 +87,7 @@ final class StateMachineCodec<E, S, R> {
    * @param term the term in which it was committed
    * @param index its log index
    */
-  Step<S> step(AppliedState<S> before, byte[] bytes, long term, long index) {
+  public Step<S> step(AppliedState<S> before, byte[] bytes, long term, long index) {
     LogEntry entry;
     @Nullable E command = null;
     try {
@@ -152,7 +152,7 @@ final class StateMachineCodec<E, S, R> {
     return new Step.Moved<>(before, theirs, false);
   }
 
-  byte[] snapshot(AppliedState<S> progress) {
+  public byte[] snapshot(AppliedState<S> progress) {
     Snapshot.Builder snapshot =
         Snapshot.newBuilder()
             .setLevel(progress.level())
@@ -162,7 +162,7 @@ final class StateMachineCodec<E, S, R> {
     return snapshot.build().toByteArray();
   }
 
-  AppliedState<S> readSnapshot(byte[] bytes) throws UnreadableException {
+  public AppliedState<S> readSnapshot(byte[] bytes) throws UnreadableException {
     try {
       Snapshot snapshot = Snapshot.parseFrom(bytes);
       requireKnown(snapshot.getLevel());

@@ -1,6 +1,6 @@
 package dev.primacy.consensus;
 
-import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.core.id.ManagerId;
 import java.util.Optional;
 
 /**

@@ -1,4 +1,4 @@
-/** Replicates commands with Apache Ratis, and reports committed entries and the leader. */
+/** The Raft log as the manager sees it: its interface, its members and its results. */
 @NullMarked
 package dev.primacy.consensus;
 

@@ -11,10 +11,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
  * @param skew number that this build wrongly adds to each command
  * @param width number of digits with which it writes a command
  */
-record CounterMachine(int level, long skew, int width)
+public record CounterMachine(int level, long skew, int width)
     implements ReplicatedStateMachine<Long, Long, Boolean> {
 
-  static final CounterMachine RIGHT = new CounterMachine(1, 0, 1);
+  public static final CounterMachine RIGHT = new CounterMachine(1, 0, 1);
   static final CounterMachine NEWER = new CounterMachine(2, 0, 1);
   static final CounterMachine WRONG = new CounterMachine(1, 1, 1);
 

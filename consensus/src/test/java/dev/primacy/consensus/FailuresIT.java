@@ -1,6 +1,8 @@
 package dev.primacy.consensus;
 
-import static dev.primacy.consensus.TestGroup.answer;
+import dev.primacy.consensus.storage.TestGroup;
+import dev.primacy.consensus.ratis.RatisLog;
+import static dev.primacy.consensus.storage.TestGroup.answer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,7 +11,7 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.consensus.SubmissionResult.Applied;
 import dev.primacy.consensus.SubmissionResult.Proof;
 import dev.primacy.consensus.SubmissionResult.Unknown;
-import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.core.id.ManagerId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

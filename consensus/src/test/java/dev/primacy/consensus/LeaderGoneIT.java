@@ -1,5 +1,6 @@
 package dev.primacy.consensus;
 
+import dev.primacy.consensus.storage.TestGroup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 

@@ -1,6 +1,7 @@
 package dev.primacy.consensus;
 
-import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.consensus.storage.RaftDirectory;
+import dev.primacy.core.id.ManagerId;
 import java.io.IOException;
 import java.nio.file.Path;
 

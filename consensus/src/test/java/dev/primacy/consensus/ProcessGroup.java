@@ -1,5 +1,6 @@
 package dev.primacy.consensus;
 
+import dev.primacy.consensus.ratis.MemberProcess;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 

@@ -1,6 +1,6 @@
 package dev.primacy.consensus;
 
-import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.core.id.ManagerId;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -8,15 +8,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /** A listener that writes down what it hears. */
-final class Recorder<S> implements LogListener<S> {
+public final class Recorder<S> implements LogListener<S> {
 
-  final List<String> heard = new CopyOnWriteArrayList<>();
-  volatile @Nullable S state;
-  volatile long index = -1;
-  volatile OptionalLong leadsIn = OptionalLong.empty();
+  public final List<String> heard = new CopyOnWriteArrayList<>();
+  public volatile @Nullable S state;
+  public volatile long index = -1;
+  public volatile OptionalLong leadsIn = OptionalLong.empty();
   volatile @Nullable S stateWhenItLed;
-  volatile Optional<ManagerId> leader = Optional.empty();
-  volatile Optional<String> failure = Optional.empty();
+  public volatile Optional<ManagerId> leader = Optional.empty();
+  public volatile Optional<String> failure = Optional.empty();
 
   @Override
   public void applied(S next, long at, long term) {

@@ -1,5 +1,6 @@
 package dev.primacy.consensus;
 
+import dev.primacy.consensus.storage.TestGroup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.consensus.LogStatus.Member;

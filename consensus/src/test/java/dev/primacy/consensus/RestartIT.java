@@ -1,5 +1,7 @@
 package dev.primacy.consensus;
 
+import dev.primacy.consensus.storage.TestGroup;
+import dev.primacy.consensus.storage.OpenSegment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 

@@ -8,17 +8,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Copies and deletes whole directories. */
-final class Trees {
+public final class Trees {
 
   private Trees() {}
 
-  static void copy(Path from, Path to) throws IOException {
+  public static void copy(Path from, Path to) throws IOException {
     for (Path file : all(from)) {
       Files.copy(file, to.resolve(from.relativize(file).toString()));
     }
   }
 
-  static void delete(Path tree) throws IOException {
+  public static void delete(Path tree) throws IOException {
     for (Path file : all(tree).stream().sorted(Comparator.reverseOrder()).toList()) {
       Files.delete(file);
     }

@@ -37,7 +37,7 @@ public final class ModuleArrows {
           module("api", "tls"),
           module("wire", "core", "api"),
           module("fencing", "core", "postgres", "monitor", "api", "wire"),
-          module("replication", "core", "api", "postgres", "monitor", "fencing"),
+          
           module("metrics"),
           module("client", "api", "tls"),
           module(
@@ -47,7 +47,7 @@ public final class ModuleArrows {
               "postgres",
               "monitor",
               "fencing",
-              "replication",
+              
               "api",
               "wire",
               "metrics",
@@ -73,7 +73,7 @@ public final class ModuleArrows {
               "postgres",
               "monitor",
               "fencing",
-              "replication",
+              
               "api",
               "wire",
               "metrics",
@@ -99,9 +99,7 @@ public final class ModuleArrows {
                   "postgres",
                   "monitor",
                   "fencing",
-                  "replication",
-                  "client",
-                  "localcluster",
+                  "agent", "client", "localcluster",
                   "chaos")),
           new Library(
               "gRPC",
@@ -126,7 +124,7 @@ public final class ModuleArrows {
                   "raft",
                   "postgres",
                   "monitor",
-                  "replication",
+                  
                   "api",
                   "wire",
                   "fencing",

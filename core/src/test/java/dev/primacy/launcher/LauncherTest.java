@@ -51,7 +51,7 @@ final class LauncherTest {
     "primacy, manager, -Xmx256m, dev.primacy.cli.Main",
     "primacy, agent, -Xmx48m, dev.primacy.cli.Main",
     "primacy, topology, -Xmx128m, dev.primacy.cli.Main",
-    "primacy-bench, failover, -Xmx2g, dev.primacy.chaos.Bench"
+    "primacy-bench, failover, -Xmx2g, dev.primacy.chaos.bench.Bench"
   })
   void eachRoleHasItsOwnHeap(String program, String command, String heap, String main)
       throws Exception {

@@ -1,7 +1,7 @@
 package dev.primacy.fencing;
 
-import dev.primacy.core.cluster.ClusterId;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.os.DirectoryLock;
 import dev.primacy.os.DurableFiles;

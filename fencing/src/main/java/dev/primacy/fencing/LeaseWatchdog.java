@@ -1,6 +1,6 @@
 package dev.primacy.fencing;
 
-import dev.primacy.core.node.Lease;
+import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
 import java.io.IOException;
 import java.util.Optional;

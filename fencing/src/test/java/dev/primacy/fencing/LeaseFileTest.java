@@ -2,7 +2,7 @@ package dev.primacy.fencing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.node.Lease;
+import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,14 +1,18 @@
 package dev.primacy.manager;
 
+import dev.primacy.manager.control.RecordCopies;
+import dev.primacy.manager.control.ControlLoop;
+import dev.primacy.manager.agents.AgentStreams;
+import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.api.v1.ShareProbesRequest;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.consensus.SubmissionResult;
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.cluster.ClusterId;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.Entry;
-import dev.primacy.core.cluster.ManagerId;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.control.ControllerOutput;
 import dev.primacy.core.observation.ProbeResult;

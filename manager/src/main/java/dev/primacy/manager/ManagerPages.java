@@ -1,5 +1,6 @@
 package dev.primacy.manager;
 
+import dev.primacy.manager.rpc.PortOpener;
 import com.google.gson.FormattingStyle;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
@@ -7,8 +8,8 @@ import com.google.gson.JsonObject;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.primacy.consensus.LogStatus;
-import dev.primacy.core.cluster.Address;
-import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ManagerId;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.MetricsPage;
 import dev.primacy.tls.HttpPort;

@@ -11,14 +11,14 @@ import dev.primacy.api.v1.QueryActivity;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.TellRecord;
-import dev.primacy.core.cluster.ClusterId;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.Incarnation;
+import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.RecordCopy;
+import dev.primacy.core.order.RecordCopy;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.wire.ReportMapper;
 import io.grpc.ChannelCredentials;
@@ -32,9 +32,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** An agent that sends what the test wants, over a real stream. */
-final class CallingAgent {
+public final class CallingAgent {
 
-  static final RecordCopy RECORD = new RecordCopy("what it keeps");
+  public static final RecordCopy RECORD = new RecordCopy("what it keeps");
 
   private static final int SOON = 10;
 
@@ -44,11 +44,11 @@ final class CallingAgent {
   private final StreamObserver<AgentMessage> requests;
   private final CompletableFuture<Refusal> refused = new CompletableFuture<>();
 
-  CallingAgent(int port, ClusterId cluster, String node, long instance) {
+  public CallingAgent(int port, ClusterId cluster, String node, long instance) {
     this(port, InsecureChannelCredentials.create(), cluster, node, instance);
   }
 
-  CallingAgent(
+  public CallingAgent(
       int port, ChannelCredentials credentials, ClusterId cluster, String node, long instance) {
     this.node = node;
     this.instance = instance;
@@ -89,7 +89,7 @@ final class CallingAgent {
             .build());
   }
 
-  void report(AgentMemory memory, LocalFacts facts) {
+  public void report(AgentMemory memory, LocalFacts facts) {
     AgentReport report =
         new AgentReport(
             new NodeId(node),
@@ -126,7 +126,7 @@ final class CallingAgent {
   }
 
   /** Returns the refusal with which the manager ended the stream. */
-  Refusal refusal() {
+  public Refusal refusal() {
     try {
       return refused.get(SOON, TimeUnit.SECONDS);
     } catch (InterruptedException | ExecutionException | TimeoutException e) {
@@ -134,7 +134,7 @@ final class CallingAgent {
     }
   }
 
-  void hangUp() {
+  public void hangUp() {
     channel.shutdownNow();
   }
 }

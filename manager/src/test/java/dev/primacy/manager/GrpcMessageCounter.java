@@ -8,10 +8,10 @@ import io.grpc.ServerInterceptor;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Counts the messages that a server gives to gRPC. */
-final class GrpcMessageCounter implements ServerInterceptor {
+public final class GrpcMessageCounter implements ServerInterceptor {
   private final AtomicInteger sent = new AtomicInteger();
 
-  int count() {
+  public int count() {
     return sent.get();
   }
 

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** A subscriber that reads only as many messages as the test allows. */
-final class WatchingClient implements AutoCloseable {
+public final class WatchingClient implements AutoCloseable {
 
-  static final int WINDOW = 4096;
+  public static final int WINDOW = 4096;
 
   private static final long SOON_NANOS = 20_000_000_000L;
 
@@ -29,7 +29,7 @@ final class WatchingClient implements AutoCloseable {
   /**
    * @param atFirst how many messages it reads before {@link #readOn} is called
    */
-  WatchingClient(int port, int atFirst) {
+  public WatchingClient(int port, int atFirst) {
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", port)
             .usePlaintext()
@@ -74,21 +74,21 @@ final class WatchingClient implements AutoCloseable {
     public void onCompleted() {}
   }
 
-  void readOn() {
+  public void readOn() {
     call.join().request(Integer.MAX_VALUE);
   }
 
   /** Returns the address of node b in each topology that was received. */
-  synchronized List<String> addresses() {
+  public synchronized List<String> addresses() {
     return List.copyOf(received);
   }
 
-  synchronized int heartbeats() {
+  public synchronized int heartbeats() {
     return heartbeats;
   }
 
   /** Waits until the last received address of node b is {@code wished}. */
-  synchronized void awaitAddress(String wished) throws InterruptedException {
+  public synchronized void awaitAddress(String wished) throws InterruptedException {
     long deadline = System.nanoTime() + SOON_NANOS;
     while (!address.equals(wished)) {
       long left = (deadline - System.nanoTime()) / 1_000_000;

@@ -1,7 +1,7 @@
 package dev.primacy.monitor;
 
-import dev.primacy.postgres.LocalServerSettings;
-import dev.primacy.postgres.SuperuserSession;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.concurrent.ArrayBlockingQueue;

@@ -1,18 +1,18 @@
 package dev.primacy.monitor;
 
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.Lsn;
-import dev.primacy.core.cluster.Position;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.AutoConf;
-import dev.primacy.postgres.BackgroundTask;
-import dev.primacy.postgres.ConnInfo;
-import dev.primacy.postgres.IntactWal;
+import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.process.BackgroundTask;
+import dev.primacy.postgres.session.ConnInfo;
+import dev.primacy.postgres.datadir.IntactWal;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
-import dev.primacy.postgres.Postmaster;
+import dev.primacy.postgres.process.Postmaster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;

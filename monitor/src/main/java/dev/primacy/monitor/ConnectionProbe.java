@@ -2,7 +2,7 @@ package dev.primacy.monitor;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import dev.primacy.core.observation.ProbeResult.Answer;
 import dev.primacy.os.Deadline;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package dev.primacy.monitor;
 
 import dev.primacy.os.DurableFiles;
-import dev.primacy.postgres.MountPoints;
+import dev.primacy.postgres.datadir.MountPoints;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

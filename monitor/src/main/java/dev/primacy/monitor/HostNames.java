@@ -1,6 +1,6 @@
 package dev.primacy.monitor;
 
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;

@@ -1,12 +1,12 @@
 package dev.primacy.monitor;
 
-import dev.primacy.core.cluster.DurabilityRule;
-import dev.primacy.core.cluster.Lsn;
-import dev.primacy.core.cluster.Position;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
 import dev.primacy.core.node.ObservedServer.Loaded;
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.Postmaster;
-import dev.primacy.postgres.ServerState;
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.session.ServerState;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

@@ -2,8 +2,8 @@ package dev.primacy.monitor;
 
 import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.LocalServerSettings;
-import dev.primacy.postgres.SuperuserSession;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.session.SuperuserSession;
 import java.io.File;
 import java.sql.ResultSet;
 import java.sql.SQLException;

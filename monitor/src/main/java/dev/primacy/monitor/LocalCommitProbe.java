@@ -1,9 +1,9 @@
 package dev.primacy.monitor;
 
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.BackgroundTask;
-import dev.primacy.postgres.LocalServerSettings;
-import dev.primacy.postgres.SuperuserSession;
+import dev.primacy.postgres.process.BackgroundTask;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.function.Consumer;

@@ -1,8 +1,8 @@
 package dev.primacy.monitor;
 
-import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.Segments;
+import dev.primacy.postgres.wal.Segments;
 import java.io.IOException;
 import java.time.Duration;
 

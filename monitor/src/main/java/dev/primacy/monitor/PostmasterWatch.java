@@ -1,7 +1,7 @@
 package dev.primacy.monitor;
 
-import dev.primacy.postgres.Libc;
-import dev.primacy.postgres.Postmaster;
+import dev.primacy.postgres.process.Libc;
+import dev.primacy.postgres.process.Postmaster;
 import java.time.Duration;
 import java.util.OptionalInt;
 import java.util.concurrent.locks.LockSupport;

@@ -1,7 +1,7 @@
 package dev.primacy.monitor;
 
-import dev.primacy.core.cluster.Address;
-import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.observation.ProbeResult.Answer;
 import dev.primacy.core.time.MonoTime;

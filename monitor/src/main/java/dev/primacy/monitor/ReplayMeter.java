@@ -1,6 +1,6 @@
 package dev.primacy.monitor;
 
-import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -1,8 +1,8 @@
 package dev.primacy.monitor;
 
-import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.node.ObservedServer.Walsender;
-import dev.primacy.postgres.ServerState.Sender;
+import dev.primacy.postgres.session.ServerState.Sender;
 import java.time.Duration;
 import java.util.List;
 

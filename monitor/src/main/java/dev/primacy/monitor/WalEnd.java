@@ -1,10 +1,10 @@
 package dev.primacy.monitor;
 
-import dev.primacy.core.cluster.Lsn;
-import dev.primacy.core.cluster.Position;
-import dev.primacy.postgres.DataDirectory;
-import dev.primacy.postgres.ServerState;
-import dev.primacy.postgres.WholeRecords;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.session.ServerState;
+import dev.primacy.postgres.wal.WholeRecords;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.OptionalInt;

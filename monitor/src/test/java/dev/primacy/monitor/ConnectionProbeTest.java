@@ -3,7 +3,7 @@ package dev.primacy.monitor;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import dev.primacy.core.observation.ProbeResult.Answer;
 import java.io.DataInputStream;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package dev.primacy.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;

@@ -2,9 +2,9 @@ package dev.primacy.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Lsn;
-import dev.primacy.postgres.ReplayBlockReason;
-import dev.primacy.postgres.ServerState;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.postgres.session.ReplayBlockReason;
+import dev.primacy.postgres.session.ServerState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -3,8 +3,8 @@ package dev.primacy.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.core.cluster.Address;
-import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.observation.ProbeResult.Answer;
 import java.util.List;
 import java.util.Optional;

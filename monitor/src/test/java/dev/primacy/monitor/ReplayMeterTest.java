@@ -2,7 +2,7 @@ package dev.primacy.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.time.MonoTime;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;

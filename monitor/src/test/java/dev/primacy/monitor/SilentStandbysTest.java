@@ -3,9 +3,9 @@ package dev.primacy.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.LagTimes;
-import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.node.ObservedServer.Walsender;
-import dev.primacy.postgres.ServerState.Sender;
+import dev.primacy.postgres.session.ServerState.Sender;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -3,7 +3,7 @@ package dev.primacy.pooler;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.TopologyPrimary;
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

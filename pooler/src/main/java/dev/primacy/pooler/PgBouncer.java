@@ -4,7 +4,7 @@ import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.Topology;
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;

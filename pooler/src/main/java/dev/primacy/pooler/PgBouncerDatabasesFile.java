@@ -1,6 +1,6 @@
 package dev.primacy.pooler;
 
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,7 +4,7 @@ import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.TopologyPrimary;
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.time.Duration;

@@ -3,7 +3,7 @@ package dev.primacy.pooler;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,11 @@
 package dev.primacy.postgres;
 
-import dev.primacy.core.cluster.Epoch;
+import dev.primacy.postgres.session.SuperuserSession;
+import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.session.BackgroundSession;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.LocalEffect.WriteMarker;
 import dev.primacy.os.Deadline;
 import java.io.IOException;
@@ -22,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EpochMarkerTable implements AutoCloseable {
 
-  public static final String DATABASE = "primacy";
+  
 
   public static final String TABLE =
       """
@@ -87,7 +92,7 @@ public final class EpochMarkerTable implements AutoCloseable {
   public static SuperuserSession open(LocalServerSettings config, Duration answer)
       throws SQLException {
     try {
-      return SuperuserSession.open(config, DATABASE, answer);
+      return SuperuserSession.open(config, OwnDatabase.NAME, answer);
     } catch (SQLException e) {
       if (!SuperuserSession.lacksDatabase(e)) {
         throw e;

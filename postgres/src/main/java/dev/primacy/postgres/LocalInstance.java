@@ -1,5 +1,16 @@
 package dev.primacy.postgres;
 
+import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.SuperuserSession;
+import dev.primacy.postgres.session.KeptSession;
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.session.ServerState;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.process.SharedMemory;
+import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.process.RunningProcesses;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +45,7 @@ public final class LocalInstance implements AutoCloseable {
     this.config = config;
     this.patience = config.times().look();
     this.session = new KeptSession(config, Optional.empty());
-    this.markerSession = new KeptSession(config, Optional.of(EpochMarkerTable.DATABASE));
+    this.markerSession = new KeptSession(config, Optional.of(OwnDatabase.NAME));
     this.asideSession = new KeptSession(config, Optional.empty());
   }
 

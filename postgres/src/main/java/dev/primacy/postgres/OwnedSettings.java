@@ -1,6 +1,14 @@
 package dev.primacy.postgres;
 
-import dev.primacy.core.cluster.DurabilityRule;
+import dev.primacy.postgres.session.SuperuserSession;
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.session.SqlText;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.Libc;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;

@@ -1,6 +1,14 @@
 package dev.primacy.postgres;
 
-import dev.primacy.core.cluster.Address;
+import dev.primacy.postgres.datadir.InstalledVersion;
+import dev.primacy.postgres.config.ConfigurationFiles;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.Libc;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.core.id.Address;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
@@ -33,8 +41,8 @@ public final class PostgresPrerequisites {
           "pg_waldump",
           "pg_receivewal");
   private static final int LONGEST_SOCKET_PATH = 107;
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
-  private static final Pattern VERSION = Pattern.compile("postgres \\(PostgreSQL\\) (\\d+).*");
+  
+  
   private static final Set<PosixFilePermission> OTHERS =
       EnumSet.of(
           PosixFilePermission.GROUP_WRITE,
@@ -150,7 +158,7 @@ public final class PostgresPrerequisites {
         return;
       }
       int data = directory.majorVersion();
-      int programs = majorVersion(config);
+      int programs = InstalledVersion.major(config);
       if (data != programs) {
         missing.add(
             ("%s is of PostgreSQL %d, but the programs in %s are of %d; correct"
@@ -162,15 +170,4 @@ public final class PostgresPrerequisites {
     }
   }
 
-  static int majorVersion(LocalServerSettings config) throws IOException {
-    List<String> lines = new ArrayList<>();
-    List<String> command = List.of(config.program("postgres").toString(), "--version");
-    EffectOutcome said =
-        EffectOutcome.of(new ProgramRunner(command).onLine(lines::add).run(Deadline.in(PATIENCE)));
-    Matcher version = VERSION.matcher(lines.isEmpty() ? "" : lines.getFirst());
-    if (said instanceof EffectOutcome.Failed || !version.matches()) {
-      throw new IOException(command + " says " + lines);
-    }
-    return Integer.parseInt(version.group(1));
   }
-}

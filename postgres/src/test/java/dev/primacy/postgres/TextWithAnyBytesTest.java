@@ -1,5 +1,7 @@
 package dev.primacy.postgres;
 
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.AutoConf;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,11 +1,11 @@
 package dev.primacy.wire;
 
 import dev.primacy.api.v1.AgentState;
-import dev.primacy.core.cluster.ClusterId;
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentMemory;
-import dev.primacy.core.node.RecordCopy;
+import dev.primacy.core.order.RecordCopy;
 import java.util.Optional;
 
 /**

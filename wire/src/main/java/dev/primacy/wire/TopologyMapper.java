@@ -5,7 +5,7 @@ import dev.primacy.api.v1.TimelineEnd;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.TopologyPrimary;
 import dev.primacy.core.cluster.ClusterTopology;
-import dev.primacy.core.cluster.Position;
+import dev.primacy.core.wal.Position;
 
 /** Converts a topology to the API message for subscribers. */
 public final class TopologyMapper {

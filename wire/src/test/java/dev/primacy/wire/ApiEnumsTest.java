@@ -2,7 +2,7 @@ package dev.primacy.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Verdict;
+import dev.primacy.core.evidence.Verdict;
 import org.junit.jupiter.api.Test;
 
 final class ApiEnumsTest {

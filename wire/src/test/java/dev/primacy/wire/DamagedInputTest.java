@@ -5,7 +5,7 @@ import dev.primacy.api.v1.AgentState;
 import dev.primacy.api.v1.Order;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.given.DamagedInput;
-import dev.primacy.core.node.Goal;
+import dev.primacy.core.order.Goal;
 import org.junit.jupiter.api.Test;
 
 /** Messages of other processes, and the agent's state file, may contain any value. */

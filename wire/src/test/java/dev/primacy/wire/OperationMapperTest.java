@@ -3,12 +3,12 @@ package dev.primacy.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.OperationProblem;
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.EpochCause;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.OperationProblem.Kind;
-import dev.primacy.core.cluster.OperationRecord;
-import dev.primacy.core.cluster.Verdict;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.OperationProblem.Kind;
+import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.evidence.Verdict;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +24,7 @@ final class OperationMapperTest {
     OperationProblem shown =
         OperationMapper.write(
                 with(
-                    new dev.primacy.core.cluster.OperationProblem(
+                    new dev.primacy.core.operation.OperationProblem(
                         kind, Optional.of(Verdict.OVERLOADED), 17, List.of(NODE))))
             .getProblem();
     assertThat(shown.getKind().name()).endsWith("_KIND_" + kind.name());
@@ -33,7 +33,7 @@ final class OperationMapperTest {
     assertThat(shown.getNodesList()).containsExactly("a");
   }
 
-  private static OperationRecord with(dev.primacy.core.cluster.OperationProblem problem) {
+  private static OperationRecord with(dev.primacy.core.operation.OperationProblem problem) {
     return new OperationRecord(
         1,
         new Epoch(2),

@@ -1,9 +1,9 @@
 package dev.primacy.cli.config;
 
 import dev.primacy.agent.AgentSettings;
-import dev.primacy.core.cluster.Address;
-import dev.primacy.core.cluster.ClusterId;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.tls.CertificateHolder;

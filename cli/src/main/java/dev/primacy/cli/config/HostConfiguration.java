@@ -1,7 +1,7 @@
 package dev.primacy.cli.config;
 
 import dev.primacy.agent.AgentSettings;
-import dev.primacy.manager.ManagerSettings;
+import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.tls.CertificateRole;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;

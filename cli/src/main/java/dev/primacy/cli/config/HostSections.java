@@ -1,8 +1,8 @@
 package dev.primacy.cli.config;
 
 import dev.primacy.agent.AgentSettings;
-import dev.primacy.core.cluster.Address;
-import dev.primacy.manager.ManagerSettings;
+import dev.primacy.core.id.Address;
+import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TlsFiles;

@@ -1,6 +1,6 @@
 package dev.primacy.cli.config;
 
-import dev.primacy.postgres.LocalServerSettings;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.nio.file.Path;
 
 /** Reads the user name and the password file of a PostgreSQL role that logs in over the network. */

@@ -1,9 +1,9 @@
 package dev.primacy.cli.config;
 
-import dev.primacy.core.cluster.Address;
-import dev.primacy.core.cluster.ManagerId;
-import dev.primacy.manager.ManagerSettings;
-import dev.primacy.manager.ManagerSettings.Peer;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.config.ManagerSettings.Peer;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package dev.primacy.cli.config;
 
-import dev.primacy.postgres.ParameterCheck;
+import dev.primacy.postgres.config.ParameterCheck;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

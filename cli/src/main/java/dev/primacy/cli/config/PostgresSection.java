@@ -1,9 +1,9 @@
 package dev.primacy.cli.config;
 
-import dev.primacy.core.cluster.Address;
-import dev.primacy.postgres.ConfigurationFiles;
-import dev.primacy.postgres.LocalServerSettings;
-import dev.primacy.postgres.LocalServerSettings.Admin;
+import dev.primacy.core.id.Address;
+import dev.primacy.postgres.config.ConfigurationFiles;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.LocalServerSettings.Admin;
 import dev.primacy.tls.CertificateRole;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package dev.primacy.cli.config;
 
-import dev.primacy.core.cluster.Address;
-import dev.primacy.core.cluster.Names;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.Names;
 import dev.primacy.core.cluster.PromotionPriority;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;

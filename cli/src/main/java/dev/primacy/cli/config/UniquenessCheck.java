@@ -1,8 +1,8 @@
 package dev.primacy.cli.config;
 
 import dev.primacy.agent.AgentSettings;
-import dev.primacy.core.cluster.Address;
-import dev.primacy.manager.ManagerSettings;
+import dev.primacy.core.id.Address;
+import dev.primacy.manager.config.ManagerSettings;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedMap;

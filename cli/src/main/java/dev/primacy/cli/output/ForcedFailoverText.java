@@ -1,5 +1,6 @@
 package dev.primacy.cli.output;
 
+import dev.primacy.cli.terminal.Amounts;
 import dev.primacy.api.v1.FailoverFinding;
 import dev.primacy.api.v1.FailoverResponse;
 import dev.primacy.api.v1.ForcedFailover;

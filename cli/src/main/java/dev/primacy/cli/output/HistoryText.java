@@ -1,10 +1,14 @@
 package dev.primacy.cli.output;
 
+import dev.primacy.cli.terminal.Columns;
+import dev.primacy.cli.terminal.Amounts;
+import dev.primacy.cli.terminal.EnumText;
+import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.Loss;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.OrderRecord;
-import dev.primacy.cli.output.Columns.Cell;
+import dev.primacy.cli.terminal.Columns.Cell;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;

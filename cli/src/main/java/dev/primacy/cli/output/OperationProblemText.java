@@ -1,5 +1,6 @@
 package dev.primacy.cli.output;
 
+import dev.primacy.cli.terminal.EnumText;
 import dev.primacy.api.v1.OperationProblem;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.RebuildReason;

@@ -1,5 +1,6 @@
 package dev.primacy.cli.output;
 
+import dev.primacy.cli.terminal.Amounts;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.api.v1.Absence;

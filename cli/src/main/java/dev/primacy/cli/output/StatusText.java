@@ -1,5 +1,9 @@
 package dev.primacy.cli.output;
 
+import dev.primacy.cli.terminal.Columns;
+import dev.primacy.cli.terminal.EnumText;
+import dev.primacy.cli.terminal.Amounts;
+import dev.primacy.cli.terminal.TerminalCapabilities;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.api.v1.ClusterStatus;
@@ -12,8 +16,8 @@ import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.api.v1.Verdict;
-import dev.primacy.cli.output.Columns.Cell;
-import dev.primacy.cli.output.TerminalCapabilities.Tone;
+import dev.primacy.cli.terminal.Columns.Cell;
+import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

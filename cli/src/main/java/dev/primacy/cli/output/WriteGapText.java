@@ -1,5 +1,6 @@
 package dev.primacy.cli.output;
 
+import dev.primacy.cli.terminal.Amounts;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.ReplayPace;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.agent.AgentSettings;
 import dev.primacy.core.cluster.PromotionPriority;
-import dev.primacy.manager.ManagerSettings;
-import dev.primacy.postgres.LocalServerSettings;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.agent.AgentSettings;
 import dev.primacy.cli.config.HostConfiguration.Result;
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.HostPlacement;
 import dev.primacy.localcluster.LocalClusterConfigurationFiles;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.localcluster.OsUser;
-import dev.primacy.manager.ManagerSettings;
+import dev.primacy.manager.config.ManagerSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

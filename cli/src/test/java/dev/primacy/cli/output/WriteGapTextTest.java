@@ -1,5 +1,6 @@
 package dev.primacy.cli.output;
 
+import dev.primacy.cli.terminal.TerminalCapabilities;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.Absence;

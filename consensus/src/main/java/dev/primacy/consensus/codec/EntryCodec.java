@@ -1,10 +1,10 @@
 package dev.primacy.consensus.codec;
 
-import dev.primacy.core.cluster.ClusterId;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.Entry.Change;
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.log.v1.CommandProto;
 import dev.primacy.wire.ApiEnums;

@@ -1,12 +1,12 @@
 package dev.primacy.consensus.codec;
 
-import dev.primacy.core.cluster.DurabilityRule;
-import dev.primacy.core.cluster.Lineage;
-import dev.primacy.core.cluster.Lsn;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Position;
-import dev.primacy.core.cluster.SyncStandbyGrant;
-import dev.primacy.core.cluster.Timeline;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.wal.Timeline;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;

@@ -3,7 +3,7 @@ package dev.primacy.consensus.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.cluster.ClusterId;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry;
 import java.io.DataInputStream;

@@ -1,5 +1,8 @@
 package dev.primacy.core.cluster;
 
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.cluster.Entry.Change.CreateCluster;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
 import dev.primacy.core.cluster.Entry.Change.RaiseFeatureLevel;

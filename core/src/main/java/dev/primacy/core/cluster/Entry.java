@@ -1,5 +1,8 @@
 package dev.primacy.core.cluster;
 
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.RecoveryGeneration;
+import dev.primacy.core.id.NodeId;
 import java.util.List;
 
 /**

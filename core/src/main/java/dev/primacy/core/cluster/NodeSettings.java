@@ -1,5 +1,6 @@
 package dev.primacy.core.cluster;
 
+import dev.primacy.core.id.NodeId;
 import java.util.Optional;
 
 /**

@@ -1,5 +1,16 @@
 package dev.primacy.core.cluster;
 
+import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.operation.OperationProblem;
+import dev.primacy.core.operation.ForcedFailover;
+import dev.primacy.core.operation.PhaseTime;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.evidence.EpochCause;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,10 +1,10 @@
 package dev.primacy.core.control;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.LoggedDurabilityRule;
-import dev.primacy.core.cluster.Position;
-import dev.primacy.core.cluster.Reign;
-import dev.primacy.core.cluster.SyncStandbyGrant;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import java.util.SortedMap;

@@ -1,8 +1,8 @@
 package dev.primacy.core.control;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.decision.PoolerPause;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.view.PoolerPause;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.observation.ProbeResult;
 

@@ -1,10 +1,10 @@
 package dev.primacy.core.control;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.decision.NoActionReason;
-import dev.primacy.core.node.Order;
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.order.Order;
 import dev.primacy.core.observation.VerdictWithEvidence;
 
 /** An action that a cluster's controller asks for. */

@@ -1,10 +1,10 @@
 package dev.primacy.core.control;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.Epoch;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.Incarnation;
+import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;

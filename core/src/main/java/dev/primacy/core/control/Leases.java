@@ -3,12 +3,12 @@ package dev.primacy.core.control;
 import static dev.primacy.core.safeguard.Safeguard.NEW_LEADER_ASSUMES_LEASE;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Operation.ChoosingPrimary;
-import dev.primacy.core.cluster.Operation.StoppingPrimary;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.cluster.Reign;
-import dev.primacy.core.node.Lease;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.order.Lease;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;

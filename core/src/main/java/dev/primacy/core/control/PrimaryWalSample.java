@@ -1,12 +1,12 @@
 package dev.primacy.core.control;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.Lsn;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.Policy.Times;
-import dev.primacy.core.cluster.Position;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.durability.Reign;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.time.MonoTime;

@@ -1,6 +1,6 @@
 package dev.primacy.core.control;
 
-import dev.primacy.core.cluster.ClusterId;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterTopology;
 import java.util.Collection;
 import java.util.Collections;

@@ -1,5 +1,6 @@
 package dev.primacy.core.decision;
 
+import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 
 /** What the leader does next: commit a command to the log, or wait for a stated reason. */

@@ -1,12 +1,14 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.cluster.Operation.Bootstrapping;
-import dev.primacy.core.cluster.Operation.ChoosingPrimary;
-import dev.primacy.core.cluster.Operation.Created;
-import dev.primacy.core.cluster.Operation.PreparingSwitchover;
-import dev.primacy.core.cluster.Operation.Promoting;
-import dev.primacy.core.cluster.Operation.Steady;
-import dev.primacy.core.cluster.Operation.StoppingPrimary;
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.operation.Operation.Bootstrapping;
+import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.operation.Operation.Created;
+import dev.primacy.core.operation.Operation.PreparingSwitchover;
+import dev.primacy.core.operation.Operation.Promoting;
+import dev.primacy.core.operation.Operation.Steady;
+import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import java.util.List;

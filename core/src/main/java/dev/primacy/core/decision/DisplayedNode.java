@@ -1,14 +1,15 @@
 package dev.primacy.core.decision;
 
+import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ClusterTopology.Phase;
 import dev.primacy.core.cluster.ClusterTopology.Role;
-import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Operation;
-import dev.primacy.core.cluster.Position;
-import dev.primacy.core.cluster.Verdict;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import java.util.Comparator;

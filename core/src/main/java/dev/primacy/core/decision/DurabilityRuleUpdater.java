@@ -1,18 +1,21 @@
 package dev.primacy.core.decision;
 
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.candidate.PrimaryChoiceResult;
 import static dev.primacy.core.safeguard.Safeguard.BARRIER_BEFORE_ACTIVATION;
 
-import dev.primacy.core.cluster.DurabilityRule;
-import dev.primacy.core.cluster.LoggedDurabilityRule;
-import dev.primacy.core.cluster.LoggedDurabilityRule.Floor;
-import dev.primacy.core.cluster.LoggedDurabilityRule.Stage;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.LoggedDurabilityRule.Floor;
+import dev.primacy.core.durability.LoggedDurabilityRule.Stage;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Position;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand.ActivateRule;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
-import dev.primacy.core.cluster.SyncStandbyGrant;
+import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.node.AgentReport;

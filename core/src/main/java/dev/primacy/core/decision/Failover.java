@@ -1,24 +1,32 @@
 package dev.primacy.core.decision;
 
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.candidate.PrimaryChoiceResult;
+import dev.primacy.core.candidate.UnfollowedPrimary;
+import dev.primacy.core.candidate.CandidateProof;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.candidate.FailoverDelay;
+import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.EpochCause;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Observation;
-import dev.primacy.core.cluster.Operation.Bootstrapping;
-import dev.primacy.core.cluster.Operation.ChoosingPrimary;
-import dev.primacy.core.cluster.Operation.Created;
-import dev.primacy.core.cluster.Operation.PreparingSwitchover;
-import dev.primacy.core.cluster.Operation.Promoting;
-import dev.primacy.core.cluster.Operation.Steady;
-import dev.primacy.core.cluster.Operation.StoppingPrimary;
+import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.operation.Operation.Bootstrapping;
+import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.operation.Operation.Created;
+import dev.primacy.core.operation.Operation.PreparingSwitchover;
+import dev.primacy.core.operation.Operation.Promoting;
+import dev.primacy.core.operation.Operation.Steady;
+import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.cluster.Policy.Automation;
-import dev.primacy.core.cluster.PrimaryChoice;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginEpoch;
 import dev.primacy.core.cluster.ReplicatedCommand.Choose;
 import dev.primacy.core.cluster.ReplicatedCommand.Confirm;
 import dev.primacy.core.cluster.ReplicatedCommand.ResumeFailovers;
-import dev.primacy.core.cluster.Verdict;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.node.AgentReport;
@@ -31,13 +39,13 @@ import java.util.Optional;
  * Replaces a failed primary: watches it, detaches the standbys, chooses one, promotes it and
  * confirms it.
  */
-final class Failover {
+public final class Failover {
 
   private static final int MOST_DOUBLINGS = 3;
 
   private Failover() {}
 
-  static Decision decide(ClusterView view) {
+  public static Decision decide(ClusterView view) {
     return switch (view.state().operation()) {
       case Created _ -> new Hold(NoActionReason.NO_NODE_TO_BOOTSTRAP);
       case Bootstrapping _ -> new Hold(NoActionReason.BOOTSTRAPPING);

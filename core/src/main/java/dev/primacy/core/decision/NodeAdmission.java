@@ -1,19 +1,21 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.cluster.Loss;
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.evidence.Loss;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Operation.Bootstrapping;
-import dev.primacy.core.cluster.Operation.ChoosingPrimary;
-import dev.primacy.core.cluster.Operation.Created;
-import dev.primacy.core.cluster.Operation.PreparingSwitchover;
-import dev.primacy.core.cluster.Operation.Promoting;
-import dev.primacy.core.cluster.Operation.Steady;
-import dev.primacy.core.cluster.Operation.StoppingPrimary;
-import dev.primacy.core.cluster.OperationRecord;
-import dev.primacy.core.cluster.Position;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation.Bootstrapping;
+import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.operation.Operation.Created;
+import dev.primacy.core.operation.Operation.PreparingSwitchover;
+import dev.primacy.core.operation.Operation.Promoting;
+import dev.primacy.core.operation.Operation.Steady;
+import dev.primacy.core.operation.Operation.StoppingPrimary;
+import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.wal.Position;
 import dev.primacy.core.cluster.RebuildReason;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ReplicatedCommand.Bootstrap;
 import dev.primacy.core.cluster.ReplicatedCommand.Bootstrapped;
@@ -26,7 +28,7 @@ import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.Goal;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.ObservedServer;
 import java.time.Duration;
 import java.util.Comparator;
@@ -39,14 +41,14 @@ import java.util.OptionalLong;
  * Decides how nodes join a cluster: registers them, creates the first primary, lets standbys
  * stream, and orders rebuilds.
  */
-final class NodeAdmission {
+public final class NodeAdmission {
 
   // Before CONFIRM, a clone waits so long for the rewind of another node.
   private static final Duration LONGEST_REWIND = Duration.ofMinutes(30);
 
   private NodeAdmission() {}
 
-  static Decision decide(ClusterView view) {
+  public static Decision decide(ClusterView view) {
     Optional<ReplicatedCommand> command = register(view).or(() -> byOperation(view));
     return command.<Decision>map(Commit::new).orElse(new Hold(NoActionReason.NOTHING_TO_DO));
   }

@@ -1,8 +1,9 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import java.util.Optional;
 

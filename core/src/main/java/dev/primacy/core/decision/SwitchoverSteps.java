@@ -1,12 +1,15 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Operation.PreparingSwitchover;
-import dev.primacy.core.cluster.Operation.StoppingPrimary;
-import dev.primacy.core.cluster.OperationProblem;
-import dev.primacy.core.cluster.OperationProblem.Kind;
-import dev.primacy.core.cluster.Position;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.preflight.SwitchoverPreflight;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation.PreparingSwitchover;
+import dev.primacy.core.operation.Operation.StoppingPrimary;
+import dev.primacy.core.operation.OperationProblem;
+import dev.primacy.core.operation.OperationProblem.Kind;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
@@ -25,7 +28,7 @@ import java.util.Optional;
  * Afterwards, the old primary is preferred in the choice. The time that its shutdown takes does not
  * count.
  */
-final class SwitchoverSteps {
+public final class SwitchoverSteps {
 
   private SwitchoverSteps() {}
 
@@ -60,7 +63,7 @@ final class SwitchoverSteps {
   }
 
   /** The poolers pause last, so that their clients do not wait for the checkpoint. */
-  static Decision awaitPoolers(ClusterView view, PreparingSwitchover move) {
+  public static Decision awaitPoolers(ClusterView view, PreparingSwitchover move) {
     boolean failed = view.poolers().anyFailedFor() == move.index();
     if (view.poolers().allPausedFor() >= move.index() || (failed && move.order().isForShutdown())) {
       return new Commit(new ReplicatedCommand.StopPrimary(view.nextEpoch()));

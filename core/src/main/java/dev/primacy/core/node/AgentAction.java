@@ -1,5 +1,6 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
 import java.util.Optional;
 

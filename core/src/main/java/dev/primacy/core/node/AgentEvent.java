@@ -1,5 +1,6 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.order.Order;
 /** An event that the agent's loop reacts to. */
 public sealed interface AgentEvent {
 

@@ -1,5 +1,9 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.order.Lease;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.Order;
 import static dev.primacy.core.safeguard.Safeguard.OBSERVE_AFTER_CHANGE;
 import static dev.primacy.core.safeguard.Safeguard.SAVE_BEFORE_ACTING;
 

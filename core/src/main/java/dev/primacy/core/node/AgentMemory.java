@@ -1,7 +1,11 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.RecoveryGeneration;
+import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.order.Order;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.RecordCopy;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.RecoveryGeneration;
 import java.util.OptionalLong;
 
 /**

@@ -1,10 +1,12 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.order.Incarnation;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
-import dev.primacy.core.cluster.RecoveryGeneration;
+import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.time.MonoTime;
 
 /**
@@ -12,7 +14,7 @@ import dev.primacy.core.time.MonoTime;
  * accepted order. Therefore a report that no WAL receiver runs can make a standby a failover
  * candidate.
  *
- * @param asked when the agent began to collect the report, on its own monotonic clock; a {@link
+ * @param asked when the agent began to collect the report, on its own monotonic clock; a {@code
  *     Lease} is counted from then
  */
 public record AgentReport(

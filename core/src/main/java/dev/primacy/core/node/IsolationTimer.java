@@ -1,6 +1,7 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.cluster.DurabilityRule;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.ObservedServer.Primary;
 import dev.primacy.core.node.ObservedServer.Unresponsive;
 import dev.primacy.core.time.MonoTime;

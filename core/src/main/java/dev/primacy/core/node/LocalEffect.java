@@ -1,10 +1,10 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.cluster.DurabilityRule;
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.Lineage;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Timeline;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Timeline;
 
 /**
  * An action on the local server. Each one is safe to repeat: a second run after a successful one

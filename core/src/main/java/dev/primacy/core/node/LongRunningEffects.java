@@ -1,5 +1,6 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Checkpoint;
 import dev.primacy.core.node.LocalEffect.Clone;

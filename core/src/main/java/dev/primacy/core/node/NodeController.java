@@ -1,16 +1,20 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.order.Order;
+import dev.primacy.core.order.Incarnation;
+import dev.primacy.core.order.Lease;
+import dev.primacy.core.order.Goal;
 import static dev.primacy.core.safeguard.Safeguard.ORDER_NEEDS_PROVEN_LEADER;
 import static dev.primacy.core.safeguard.Safeguard.REFUSE_OLDER_ORDERS;
 import static dev.primacy.core.safeguard.Safeguard.REFUSE_ORDERS_BEFORE_ENROLMENT;
 import static dev.primacy.core.safeguard.Safeguard.STOP_AT_LEASE_EXPIRY;
 import static dev.primacy.core.safeguard.Safeguard.WAIT_FOR_DATA_DIRECTORY;
 
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.cluster.RecoveryGeneration;
+import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.Rewind;
@@ -375,7 +379,7 @@ public final class NodeController {
   /**
    * Returns the memory with the offered order accepted; empty if it is known or refused.
    *
-   * <p>An order below the accepted one is refused: see {@link OrderStamp}. An agent that lost its
+   * <p>An order below the accepted one is refused: see {@code OrderStamp}. An agent that lost its
    * state file has no stamp to compare with, and may have promised anything. So it first learns the
    * current log index from a proven leader, and refuses every order up to that index.
    */

@@ -1,11 +1,11 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.Lineage;
-import dev.primacy.core.cluster.Lsn;
-import dev.primacy.core.cluster.Position;
-import dev.primacy.core.cluster.SyncStandbyGrant;
-import dev.primacy.core.cluster.Timeline;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.wal.Timeline;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -1,11 +1,12 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.order.Goal;
 import static dev.primacy.core.safeguard.Safeguard.ASYNC_RULE_NEEDS_LEASE;
 import static dev.primacy.core.safeguard.Safeguard.PROMOTE_NEEDS_CHOSEN_POSITION;
 import static dev.primacy.core.safeguard.Safeguard.PROMOTE_ONCE_PER_EPOCH;
 import static dev.primacy.core.safeguard.Safeguard.RULE_BEFORE_MARKER;
 
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.durability.Reign;
 import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.LoadRule;

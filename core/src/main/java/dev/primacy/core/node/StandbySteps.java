@@ -1,5 +1,6 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.order.Goal;
 import static dev.primacy.core.safeguard.Safeguard.CHECK_HISTORY_BEFORE_ATTACH;
 import static dev.primacy.core.safeguard.Safeguard.REBUILD_VOIDS_GRANTS;
 

@@ -1,7 +1,7 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer.Absent;
 import dev.primacy.core.node.ObservedServer.Down;
 import dev.primacy.core.node.ObservedServer.Primary;

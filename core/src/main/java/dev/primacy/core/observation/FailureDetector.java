@@ -1,10 +1,10 @@
 package dev.primacy.core.observation;
 
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Observation;
-import dev.primacy.core.cluster.Observation.Seen;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.evidence.Observation.Seen;
 import dev.primacy.core.cluster.Policy.Times;
-import dev.primacy.core.cluster.Verdict;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.safeguard.Safeguards;

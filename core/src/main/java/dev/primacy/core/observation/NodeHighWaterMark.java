@@ -1,11 +1,11 @@
 package dev.primacy.core.observation;
 
-import dev.primacy.core.cluster.Position;
+import dev.primacy.core.wal.Position;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.Goal;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.OrderStamp;
+import dev.primacy.core.order.OrderStamp;
 import java.util.Optional;
 
 /**

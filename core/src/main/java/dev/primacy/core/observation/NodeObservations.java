@@ -1,8 +1,8 @@
 package dev.primacy.core.observation;
 
-import dev.primacy.core.cluster.ManagerId;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Position;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Position;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.time.MonoTime;

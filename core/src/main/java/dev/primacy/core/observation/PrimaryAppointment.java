@@ -1,14 +1,14 @@
 package dev.primacy.core.observation;
 
-import dev.primacy.core.cluster.Operation;
-import dev.primacy.core.cluster.Operation.Bootstrapping;
-import dev.primacy.core.cluster.Operation.ChoosingPrimary;
-import dev.primacy.core.cluster.Operation.Created;
-import dev.primacy.core.cluster.Operation.PreparingSwitchover;
-import dev.primacy.core.cluster.Operation.Promoting;
-import dev.primacy.core.cluster.Operation.Steady;
-import dev.primacy.core.cluster.Operation.StoppingPrimary;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.Operation.Bootstrapping;
+import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.operation.Operation.Created;
+import dev.primacy.core.operation.Operation.PreparingSwitchover;
+import dev.primacy.core.operation.Operation.Promoting;
+import dev.primacy.core.operation.Operation.Steady;
+import dev.primacy.core.operation.Operation.StoppingPrimary;
+import dev.primacy.core.durability.Reign;
 import dev.primacy.core.node.ObservedServer;
 
 /**

@@ -1,7 +1,7 @@
 package dev.primacy.core.observation;
 
-import dev.primacy.core.cluster.ManagerId;
-import dev.primacy.core.cluster.Observation.Seen;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.evidence.Observation.Seen;
 import dev.primacy.core.time.MonoTime;
 
 /**

@@ -1,8 +1,8 @@
 package dev.primacy.core.observation;
 
-import dev.primacy.core.cluster.Observation;
-import dev.primacy.core.cluster.Observation.Seen;
-import dev.primacy.core.cluster.Verdict;
+import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.evidence.Observation.Seen;
+import dev.primacy.core.evidence.Verdict;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package dev.primacy.core.recovery;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 
 /**

@@ -2,11 +2,11 @@ package dev.primacy.core.recovery;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
-import dev.primacy.core.cluster.LoggedDurabilityRule;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Operation;
-import dev.primacy.core.cluster.RecoveryGeneration;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.id.RecoveryGeneration;
+import dev.primacy.core.durability.Reign;
 import dev.primacy.core.node.ObservedServer;
 import java.util.Collection;
 import java.util.Comparator;

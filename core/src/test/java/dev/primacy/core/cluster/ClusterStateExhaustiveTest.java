@@ -1,5 +1,6 @@
 package dev.primacy.core.cluster;
 
+import dev.primacy.core.id.ClusterId;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayDeque;

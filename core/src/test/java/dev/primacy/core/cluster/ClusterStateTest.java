@@ -1,12 +1,21 @@
 package dev.primacy.core.cluster;
 
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.wal.Timeline;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.SyncStandbyGrant;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.tuple;
 
-import dev.primacy.core.cluster.Operation.Promoting;
-import dev.primacy.core.cluster.Operation.Steady;
+import dev.primacy.core.operation.Operation.Promoting;
+import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
 import java.util.List;

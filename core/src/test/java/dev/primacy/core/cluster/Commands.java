@@ -1,5 +1,20 @@
 package dev.primacy.core.cluster;
 
+import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.operation.OperationProblem;
+import dev.primacy.core.operation.ForcedFailover;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.evidence.FencingEvidence;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.evidence.Completeness;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.given.Texts;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,8 @@
 package dev.primacy.core.cluster;
 
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 

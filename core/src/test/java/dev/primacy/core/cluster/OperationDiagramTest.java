@@ -1,5 +1,8 @@
 package dev.primacy.core.cluster;
 
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.ClusterTopology.Phase;
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;

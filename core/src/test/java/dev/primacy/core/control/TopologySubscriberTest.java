@@ -3,13 +3,13 @@ package dev.primacy.core.control;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.primacy.core.cluster.ClusterId;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.ClusterTopology.Member;
 import dev.primacy.core.cluster.ClusterTopology.Phase;
 import dev.primacy.core.cluster.ClusterTopology.Point;
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,7 @@
 package dev.primacy.core.decision;
 
-import static dev.primacy.core.decision.LostPrimaryClusters.election;
+import dev.primacy.core.view.NoActionReason;
+import static dev.primacy.core.candidate.LostPrimaryClusters.election;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
@@ -12,7 +13,7 @@ import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
-import dev.primacy.core.node.Goal;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.ObservedServer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

@@ -1,13 +1,14 @@
 package dev.primacy.core.decision;
 
+import dev.primacy.core.view.NoActionReason;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
-import dev.primacy.core.cluster.DurabilityRule;
-import dev.primacy.core.cluster.LoggedDurabilityRule;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ReplicatedCommand.ActivateRule;

@@ -1,5 +1,7 @@
 package dev.primacy.core.decision;
 
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.candidate.FailoverDelay;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
@@ -8,19 +10,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.EpochCause;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Observation;
-import dev.primacy.core.cluster.Operation;
+import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.Policy.Budget;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.cluster.Verdict;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.given.ClusterBuilder;
-import dev.primacy.core.node.Goal;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.ObservedServer;
 import java.time.Duration;
 import java.util.List;

@@ -1,21 +1,23 @@
 package dev.primacy.core.decision;
 
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.view.ClusterView;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.primacy.core.cluster.Observation;
+import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.Policy.Automation;
 import dev.primacy.core.cluster.PromotionPriority;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginEpoch;
 import dev.primacy.core.cluster.ReplicatedCommand.Choose;
 import dev.primacy.core.cluster.ReplicatedCommand.Confirm;
-import dev.primacy.core.cluster.Verdict;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.given.ClusterBuilder;

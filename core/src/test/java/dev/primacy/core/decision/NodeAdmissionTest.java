@@ -1,12 +1,13 @@
 package dev.primacy.core.decision;
 
+import dev.primacy.core.view.NoActionReason;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
@@ -14,7 +15,7 @@ import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
-import dev.primacy.core.node.Goal;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.ObservedServer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

@@ -1,5 +1,6 @@
 package dev.primacy.core.decision;
 
+import dev.primacy.core.view.ClusterView;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
@@ -7,11 +8,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.cluster.RebuildReason;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
-import dev.primacy.core.node.Goal;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.ObservedServer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

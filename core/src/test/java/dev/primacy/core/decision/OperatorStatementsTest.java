@@ -1,5 +1,6 @@
 package dev.primacy.core.decision;
 
+import dev.primacy.core.candidate.OperatorStatement;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Optional;

@@ -1,11 +1,12 @@
 package dev.primacy.core.decision;
 
+import dev.primacy.core.view.NoActionReason;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.primacy.core.cluster.DurabilityRule;
+import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
 import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;

@@ -1,12 +1,14 @@
 package dev.primacy.core.decision;
 
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.view.ClusterView;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.OperationProblem;
-import dev.primacy.core.cluster.OperationProblem.Kind;
+import dev.primacy.core.operation.OperationProblem;
+import dev.primacy.core.operation.OperationProblem.Kind;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.cluster.Switchover;
-import dev.primacy.core.cluster.Verdict;
+import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;

@@ -1,10 +1,10 @@
 package dev.primacy.core.given;
 
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.RecoveryGeneration;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.node.AgentMemory;
-import dev.primacy.core.node.Goal;
-import dev.primacy.core.node.OrderStamp;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.OrderStamp;
 
 /**
  * Builds an agent's memory. By default the agent has enrolled, is detached and has promised

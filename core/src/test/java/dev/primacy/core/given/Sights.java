@@ -1,10 +1,10 @@
 package dev.primacy.core.given;
 
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.Incarnation;
+import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.NodeObservations;
 import dev.primacy.core.observation.ProbeResult;

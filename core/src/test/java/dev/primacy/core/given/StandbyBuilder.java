@@ -1,9 +1,9 @@
 package dev.primacy.core.given;
 
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.Lineage;
-import dev.primacy.core.cluster.Lsn;
-import dev.primacy.core.cluster.Position;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
 import dev.primacy.core.node.ObservedServer;
 import java.util.List;
 import java.util.Optional;

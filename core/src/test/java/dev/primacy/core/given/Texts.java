@@ -1,10 +1,10 @@
 package dev.primacy.core.given;
 
-import dev.primacy.core.cluster.Lineage;
-import dev.primacy.core.cluster.Lsn;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Position;
-import dev.primacy.core.cluster.Timeline;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

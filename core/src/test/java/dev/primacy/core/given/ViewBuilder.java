@@ -1,16 +1,16 @@
 package dev.primacy.core.given;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.Lsn;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Observation;
-import dev.primacy.core.cluster.Position;
-import dev.primacy.core.cluster.SyncStandbyGrant;
-import dev.primacy.core.cluster.Verdict;
-import dev.primacy.core.decision.ClusterView;
-import dev.primacy.core.decision.PoolerPause;
-import dev.primacy.core.decision.UnacknowledgedWal;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.PoolerPause;
+import dev.primacy.core.view.UnacknowledgedWal;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.ProbeResult.Answer;
 import dev.primacy.core.observation.VerdictWithEvidence;

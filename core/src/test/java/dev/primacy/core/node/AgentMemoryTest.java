@@ -1,5 +1,6 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.order.Goal;
 import static dev.primacy.core.node.SteppedAgent.remembering;
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,8 +1,9 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.order.Incarnation;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.MemoryBuilder;

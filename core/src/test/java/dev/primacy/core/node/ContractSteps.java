@@ -2,11 +2,11 @@ package dev.primacy.core.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.DurabilityRule;
-import dev.primacy.core.cluster.Lineage;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.SyncStandbyGrant;
-import dev.primacy.core.cluster.Timeline;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.node.ContractWorld.Commit;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Detach;

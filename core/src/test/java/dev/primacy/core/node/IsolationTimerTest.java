@@ -1,14 +1,15 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.order.Goal;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.node.SteppedAgent.RULE;
 import static dev.primacy.core.node.SteppedAgent.agent;
 import static dev.primacy.core.node.SteppedAgent.remembering;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.DurabilityRule;
-import dev.primacy.core.cluster.LoggedDurabilityRule;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.Reign;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -1,12 +1,15 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.order.Order;
 import static dev.primacy.core.node.SteppedAgent.lead;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.primacy.core.cluster.Epoch;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.cluster.NodeSettings;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.durability.Reign;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;

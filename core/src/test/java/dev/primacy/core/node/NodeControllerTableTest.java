@@ -1,5 +1,6 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.order.Goal;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static dev.primacy.core.node.SteppedAgent.TOKEN;
@@ -9,7 +10,7 @@ import static dev.primacy.core.node.SteppedAgent.remembering;
 import static dev.primacy.core.node.SteppedAgent.stand;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.durability.Reign;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;

@@ -1,5 +1,7 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.OrderStamp;
 import static dev.primacy.core.given.MemoryBuilder.aMemory;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
@@ -12,9 +14,9 @@ import static dev.primacy.core.node.SteppedAgent.remembering;
 import static dev.primacy.core.node.SteppedAgent.stand;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.LoggedDurabilityRule;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.Reign;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
 import java.util.Arrays;

@@ -1,5 +1,9 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.order.Order;
+import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.RecordCopy;
 import static dev.primacy.core.given.MemoryBuilder.aMemory;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static dev.primacy.core.node.SteppedAgent.agent;
@@ -8,8 +12,8 @@ import static dev.primacy.core.node.SteppedAgent.remembering;
 import static dev.primacy.core.node.SteppedAgent.stand;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.RecoveryGeneration;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.RecoveryGeneration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 

@@ -1,13 +1,18 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.cluster.DurabilityRule;
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.LoggedDurabilityRule;
-import dev.primacy.core.cluster.LoggedDurabilityRule.Stage;
-import dev.primacy.core.cluster.MaxWalEndToFollow;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.Incarnation;
+import dev.primacy.core.order.Lease;
+import dev.primacy.core.order.Order;
+import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.LoggedDurabilityRule.Stage;
+import dev.primacy.core.wal.MaxWalEndToFollow;
 import dev.primacy.core.cluster.NodeSettings;
-import dev.primacy.core.cluster.Reign;
-import dev.primacy.core.cluster.SyncStandbyGrant;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.Texts;
@@ -21,10 +26,10 @@ import java.util.Optional;
  * The agent of node a, which a test runs step by step. Unless stated otherwise, its memory and its
  * data directory carry token 7, and it has obeyed entry 30 in epoch 2.
  */
-final class SteppedAgent {
+public final class SteppedAgent {
 
   static final long TOKEN = 7;
-  static final LoggedDurabilityRule RULE =
+  public static final LoggedDurabilityRule RULE =
       new LoggedDurabilityRule(
           40,
           DurabilityRule.any(1, List.of(new SyncStandbyGrant(Texts.node("c"), 8))),
@@ -40,21 +45,21 @@ final class SteppedAgent {
     this.controller = controller(memory.build(), Optional.empty(), LIFE);
   }
 
-  static SteppedAgent agent(MemoryBuilder memory) {
+  public static SteppedAgent agent(MemoryBuilder memory) {
     return new SteppedAgent(memory);
   }
 
-  static MemoryBuilder remembering(Goal goal) {
+  public static MemoryBuilder remembering(Goal goal) {
     return MemoryBuilder.aMemory().accepted(2, 5, 30).goal(goal).token(TOKEN);
   }
 
-  static FactsBuilder facts(ObservedServer server) {
+  public static FactsBuilder facts(ObservedServer server) {
     FactsBuilder facts = FactsBuilder.facts(server);
     return server instanceof ObservedServer.Absent ? facts : facts.token(TOKEN);
   }
 
   /** The goal to be primary in epoch 2 by entry 31, with 1:100 as the recorded position. */
-  static Goal.BePrimary lead(Reign.Origin origin, int timeline) {
+  public static Goal.BePrimary lead(Reign.Origin origin, int timeline) {
     return new Goal.BePrimary(
         new Epoch(2),
         origin,
@@ -86,7 +91,7 @@ final class SteppedAgent {
   }
 
   /** Ends the process, and starts another one with the same state file. */
-  SteppedAgent restarted() {
+  public SteppedAgent restarted() {
     controller = controller(controller.memory(), controller.lease(), LIFE + 1);
     return this;
   }
@@ -123,7 +128,7 @@ final class SteppedAgent {
   }
 
   /** Repeats the accepted order, now from a leader that has confirmed its leadership. */
-  SteppedAgent orderedAgain(LocalFacts facts) {
+  public SteppedAgent orderedAgain(LocalFacts facts) {
     controller.offer(
         new Order(
             controller.memory().accepted(),
@@ -134,18 +139,18 @@ final class SteppedAgent {
   }
 
   /** Moves the agent's clock forward. */
-  SteppedAgent afterMillis(long millis) {
+  public SteppedAgent afterMillis(long millis) {
     now = now.minusMillis(-millis);
     return this;
   }
 
   /** Grants a lease that the agent requested this long ago. */
-  SteppedAgent leased(long askedMillisAgo, long lengthMillis) {
+  public SteppedAgent leased(long askedMillisAgo, long lengthMillis) {
     return leased(LIFE, askedMillisAgo, lengthMillis);
   }
 
   /** Grants a lease that the agent process with this number requested. */
-  SteppedAgent leased(long life, long askedMillisAgo, long lengthMillis) {
+  public SteppedAgent leased(long life, long askedMillisAgo, long lengthMillis) {
     Lease lease = new Lease(life, now.minusMillis(askedMillisAgo), Duration.ofMillis(lengthMillis));
     AgentMemory memory = controller.memory();
     controller.offer(
@@ -153,12 +158,12 @@ final class SteppedAgent {
     return this;
   }
 
-  boolean holdsLease() {
+  public boolean holdsLease() {
     return controller.lease().isPresent();
   }
 
   /** Runs one step. A changed memory is saved at once, but effects are not carried out. */
-  String step(LocalFacts facts) {
+  public String step(LocalFacts facts) {
     AgentMemory before = controller.memory();
     NodeControllerResult step = controller.next(facts, now);
     if (step instanceof NodeControllerResult.Remember(var memory)) {
@@ -167,7 +172,7 @@ final class SteppedAgent {
     return say(step, before);
   }
 
-  String step(ObservedServer server) {
+  public String step(ObservedServer server) {
     return step(facts(server).build());
   }
 

@@ -1,5 +1,9 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.Incarnation;
+import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.order.Order;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.safeguard.Safeguards;
@@ -52,7 +56,7 @@ final class SteppedLoop {
   SteppedLoop told(long epoch, long index, Goal goal) {
     Order order =
         new Order(
-            new OrderStamp(new dev.primacy.core.cluster.Epoch(epoch), 5, index),
+            new OrderStamp(new dev.primacy.core.id.Epoch(epoch), 5, index),
             goal,
             Optional.of(new Incarnation(LIFE, facts.incarnation())));
     return take(new AgentEvent.OrderReceived(order));

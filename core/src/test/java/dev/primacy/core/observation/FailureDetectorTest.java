@@ -6,10 +6,10 @@ import static dev.primacy.core.observation.Sights.heard;
 import static dev.primacy.core.observation.Sights.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.ManagerId;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.Policy.Times;
-import dev.primacy.core.cluster.Verdict;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.given.ViewBuilder;

@@ -2,17 +2,17 @@ package dev.primacy.core.observation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.Policy.Times;
-import dev.primacy.core.cluster.Verdict;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.ViewBuilder;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.Incarnation;
+import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.node.ObservedServer;
 import java.util.Optional;
 import java.util.SortedMap;

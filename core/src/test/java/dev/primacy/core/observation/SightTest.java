@@ -6,12 +6,12 @@ import static dev.primacy.core.observation.Sights.heard;
 import static dev.primacy.core.observation.Sights.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.ViewBuilder;
-import dev.primacy.core.node.Goal;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.time.MonoTime;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -7,9 +7,9 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.cluster.RecoveryGeneration;
+import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.cluster.Switchover;
+import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.node.ObservedServer;

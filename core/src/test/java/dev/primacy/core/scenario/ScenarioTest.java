@@ -3,8 +3,8 @@ package dev.primacy.core.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.Operation;
-import dev.primacy.core.cluster.OperationRecord;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.given.Texts;
 import java.io.IOException;

@@ -1,15 +1,15 @@
 package dev.primacy.core.scenario;
 
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.Goal;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.NodeController;
 import dev.primacy.core.node.NodeControllerResult;
-import dev.primacy.core.node.Order;
+import dev.primacy.core.order.Order;
 import dev.primacy.core.time.MonoTime;
 import java.util.Optional;
 import java.util.function.Consumer;

@@ -1,11 +1,11 @@
 package dev.primacy.core.scenario;
 
-import dev.primacy.core.cluster.DurabilityRule;
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.Lineage;
-import dev.primacy.core.cluster.Lsn;
-import dev.primacy.core.cluster.Position;
-import dev.primacy.core.cluster.Timeline;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.LocalServer;

@@ -2,7 +2,7 @@ package dev.primacy.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /** Keeps each core of this machine busy with a loop, until it is closed. */
-final class BusyCores implements AutoCloseable {
+public final class BusyCores implements AutoCloseable {
 
   private final List<Thread> threads;
   private volatile boolean isBusy = true;
@@ -16,13 +16,13 @@ final class BusyCores implements AutoCloseable {
             .toList();
   }
 
-  static BusyCores start() {
+  public static BusyCores start() {
     BusyCores cores = new BusyCores();
     cores.threads.forEach(Thread::start);
     return cores;
   }
 
-  int count() {
+  public int count() {
     return threads.size();
   }
 

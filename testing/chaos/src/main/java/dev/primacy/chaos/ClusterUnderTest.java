@@ -2,8 +2,8 @@ package dev.primacy.chaos;
 
 import dev.primacy.chaos.HostNetworkNamespaces.Cut;
 import dev.primacy.chaos.HostNetworkNamespaces.Direction;
-import dev.primacy.core.cluster.ManagerId;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;
@@ -17,19 +17,19 @@ import java.util.function.Predicate;
  * The cluster that the benchmark breaks, with a network of its own if the test needs one. Each
  * method that causes a fault returns the {@link Cure} for it.
  */
-record ClusterUnderTest(LocalCluster cluster, Optional<HostNetworkNamespaces> networks)
+public record ClusterUnderTest(LocalCluster cluster, Optional<HostNetworkNamespaces> networks)
     implements AutoCloseable {
 
   /** Ends a fault and repairs its consequences. */
   @FunctionalInterface
-  interface Cure {
+  public interface Cure {
     void apply();
   }
 
   static final Cure HEALS_BY_ITSELF = () -> {};
 
   /** Prepares a cluster without starting it. */
-  static ClusterUnderTest prepare(LocalClusterLayout.Wish wish, boolean onNetworks) {
+  public static ClusterUnderTest prepare(LocalClusterLayout.Wish wish, boolean onNetworks) {
     if (!onNetworks) {
       return new ClusterUnderTest(LocalCluster.prepare(wish), Optional.empty());
     }
@@ -53,12 +53,12 @@ record ClusterUnderTest(LocalCluster cluster, Optional<HostNetworkNamespaces> ne
     return LocalCluster.leader(cluster.status().orElseThrow()).orElseThrow();
   }
 
-  boolean isLeaderBesidePrimary() {
+  public boolean isLeaderBesidePrimary() {
     return cluster.managerBeside(cluster.primary()).filter(leader()::equals).isPresent();
   }
 
   /** Returns a node that is not the primary and that satisfies {@code wished}. */
-  NodeId standby(Predicate<NodeId> wished) {
+  public NodeId standby(Predicate<NodeId> wished) {
     NodeId primary = cluster.primary();
     return cluster.plan().nodes().stream()
         .map(node -> node.id())
@@ -77,7 +77,7 @@ record ClusterUnderTest(LocalCluster cluster, Optional<HostNetworkNamespaces> ne
    * Kills all processes of a host: its server, its agent and its manager. The kernel keeps running
    * and refuses connections.
    */
-  Cure killHost(NodeId node) {
+  public Cure killHost(NodeId node) {
     Optional<ManagerId> manager = cluster.managerBeside(node);
     cluster.killHost(node);
     manager.ifPresent(cluster::killManager);
@@ -88,7 +88,7 @@ record ClusterUnderTest(LocalCluster cluster, Optional<HostNetworkNamespaces> ne
   }
 
   /** Like {@link #killHost}, but the host gives no answer, and its connections are not closed. */
-  Cure cutPower(NodeId node) {
+  public Cure cutPower(NodeId node) {
     Cut cut = cut(node, Direction.BOTH);
     Cure start = killHost(node);
     return () -> {

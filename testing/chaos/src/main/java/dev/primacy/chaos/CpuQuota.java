@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** A control group whose processes, and all that they start, share a part of one core. */
-final class CpuQuota implements AutoCloseable {
+public final class CpuQuota implements AutoCloseable {
 
   private static final Path VERSION_1 = Path.of("/sys/fs/cgroup/cpu");
   private static final Path VERSION_2 = Path.of("/sys/fs/cgroup");
@@ -24,7 +24,7 @@ final class CpuQuota implements AutoCloseable {
    * Creates an empty group. It has a high weight, so that other work on this machine does not make
    * it slower still.
    */
-  static CpuQuota create(String name, int percentOfCore) {
+  public static CpuQuota create(String name, int percentOfCore) {
     boolean isVersion1 = Files.exists(VERSION_1.resolve("cpu.shares"));
     Path group =
         (isVersion1 ? VERSION_1 : VERSION_2)
@@ -45,7 +45,7 @@ final class CpuQuota implements AutoCloseable {
   }
 
   /** Moves a process and its descendants into the group. */
-  void add(long pid) {
+  public void add(long pid) {
     move(pid, group);
     ProcessHandle.of(pid).stream()
         .flatMap(ProcessHandle::descendants)

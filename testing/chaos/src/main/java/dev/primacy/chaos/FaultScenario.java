@@ -2,12 +2,12 @@ package dev.primacy.chaos;
 
 import dev.primacy.chaos.ClusterUnderTest.Cure;
 import dev.primacy.chaos.HostNetworkNamespaces.Direction;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import java.util.List;
 import java.util.Locale;
 
 /** A fault that the benchmark causes, and the figure that it measures then. */
-enum FaultScenario {
+public enum FaultScenario {
   /** The primary's postmaster is killed. */
   CRASH {
     @Override
@@ -111,7 +111,7 @@ enum FaultScenario {
     }
 
     @Override
-    Measured measured() {
+    public Measured measured() {
       return Measured.NEW_LEADER;
     }
   },
@@ -125,7 +125,7 @@ enum FaultScenario {
     }
 
     @Override
-    Measured measured() {
+    public Measured measured() {
       return Measured.NO_GAP;
     }
   };
@@ -163,7 +163,7 @@ enum FaultScenario {
     this.stage = stage;
   }
 
-  boolean needsNetworks() {
+  public boolean needsNetworks() {
     return stage == Stage.NETWORKS || stage == Stage.NETWORKS_AND_LEADER;
   }
 
@@ -185,7 +185,7 @@ enum FaultScenario {
 
   abstract Cure strike(ClusterUnderTest ground);
 
-  Measured measured() {
+  public Measured measured() {
     return Measured.WRITE_GAP;
   }
 

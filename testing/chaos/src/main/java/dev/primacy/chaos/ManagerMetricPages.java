@@ -20,11 +20,11 @@ import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
 
 /** The lines of all managers' metrics pages at one moment. */
-record ManagerMetricPages(List<String> lines) {
+public record ManagerMetricPages(List<String> lines) {
 
   private static final int PATIENCE_MILLIS = 20_000;
 
-  static ManagerMetricPages of(LocalCluster cluster) throws IOException {
+  public static ManagerMetricPages of(LocalCluster cluster) throws IOException {
     Optional<TlsFiles> tls = cluster.plan().certificate();
     List<String> lines = new ArrayList<>();
     for (PlannedManager manager : cluster.plan().managers()) {
@@ -44,12 +44,12 @@ record ManagerMetricPages(List<String> lines) {
     return new ManagerMetricPages(lines);
   }
 
-  long subscribers() {
+  public long subscribers() {
     return linesOf("primacy_subscribers").mapToLong(ManagerMetricPages::value).sum();
   }
 
   /** Summarizes the intervals between the primary's reports since {@code earlier}. */
-  String reportIntervalsSince(ManagerMetricPages earlier) {
+  public String reportIntervalsSince(ManagerMetricPages earlier) {
     SortedMap<Double, Long> within = reportsWithinSeconds();
     earlier
         .reportsWithinSeconds()

@@ -13,18 +13,18 @@ import java.util.stream.Stream;
  * @param managers memory of the largest manager
  * @param agents memory of the largest agent
  */
-record MemoryUsage(long managers, long agents) {
+public record MemoryUsage(long managers, long agents) {
 
   private static final long KIB_PER_MIB = 1024;
 
-  static final MemoryUsage NONE = new MemoryUsage(0, 0);
+  public static final MemoryUsage NONE = new MemoryUsage(0, 0);
 
   /** Returns the larger value of each kind. */
-  MemoryUsage orMore(MemoryUsage other) {
+  public MemoryUsage orMore(MemoryUsage other) {
     return new MemoryUsage(Math.max(managers, other.managers), Math.max(agents, other.agents));
   }
 
-  static MemoryUsage of(LocalCluster cluster) {
+  public static MemoryUsage of(LocalCluster cluster) {
     return new MemoryUsage(largest(cluster.managerPids()), largest(cluster.agentPids()));
   }
 

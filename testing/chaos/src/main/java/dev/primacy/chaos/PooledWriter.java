@@ -18,7 +18,7 @@ import javax.sql.DataSource;
  * An application that takes a connection from HikariCP for each write, and knows nothing of
  * failovers.
  */
-final class PooledWriter implements AutoCloseable {
+public final class PooledWriter implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofMillis(10);
 
   /**
@@ -30,7 +30,7 @@ final class PooledWriter implements AutoCloseable {
   private final HikariDataSource pool;
   private volatile Target target = new Target("", 0);
 
-  PooledWriter(DataSource source) {
+  public PooledWriter(DataSource source) {
     HikariConfig config = new HikariConfig();
     config.setDataSource(source);
     config.setMaximumPoolSize(2);
@@ -57,7 +57,7 @@ final class PooledWriter implements AutoCloseable {
   }
 
   /** Waits until a write is acknowledged by such a host, and returns the time of the first one. */
-  long awaitWrite(Predicate<String> host, Duration limit) {
+  public long awaitWrite(Predicate<String> host, Duration limit) {
     long deadline = System.nanoTime() + limit.toNanos();
     while (!host.test(target.host())) {
       if (deadline - System.nanoTime() < 0) {

@@ -7,13 +7,13 @@ import java.time.Duration;
 import java.util.List;
 
 /** A command without which a benchmark or a test cannot go on. */
-final class SetupCommand {
+public final class SetupCommand {
 
   private static final Duration LIMIT = Duration.ofSeconds(10);
 
   private SetupCommand() {}
 
-  static void require(List<String> command, String input) {
+  public static void require(List<String> command, String input) {
     ProgramRunner.Ended ended = ProgramRunner.run(command, input, LIMIT);
     if (!ended.isGood()) {
       throw new CommandFailure(

@@ -20,7 +20,7 @@ import java.util.Optional;
  * One measurement: causes a fault while a client commits rows, repairs it, and then looks for every
  * acknowledged row.
  */
-final class Trial implements AutoCloseable {
+public final class Trial implements AutoCloseable {
 
   private static final Duration WRITE_PAUSE = Duration.ofMillis(1);
   private static final int ROWS_BEFORE = 200;
@@ -35,7 +35,7 @@ final class Trial implements AutoCloseable {
    * @param verdict on the replaced primary; empty if none was replaced
    * @param phases milliseconds from the beginning of the suspicion to each phase, in order
    */
-  record Result(
+  public record Result(
       Duration figure,
       int acknowledged,
       int lost,
@@ -58,13 +58,13 @@ final class Trial implements AutoCloseable {
     this.writer = writer;
   }
 
-  static Trial prepare(ClusterUnderTest ground) throws SQLException {
+  public static Trial prepare(ClusterUnderTest ground) throws SQLException {
     return new Trial(
         ground, AcknowledgedWriter.start(ground.cluster().connectionString(), WRITE_PAUSE));
   }
 
   /** Waits until all is well, with the primary on the host where the scenario needs it. */
-  void arrange(FaultScenario scenario) {
+  public void arrange(FaultScenario scenario) {
     LocalCluster cluster = ground.cluster();
     cluster.awaitManagers(WELL_AGAIN);
     cluster.awaitSteady(WELL_AGAIN, _ -> {});
@@ -75,7 +75,7 @@ final class Trial implements AutoCloseable {
     cluster.awaitManagers(WELL_AGAIN);
   }
 
-  Result run(FaultScenario scenario) throws SQLException {
+  public Result run(FaultScenario scenario) throws SQLException {
     LocalCluster cluster = ground.cluster();
     // A write gap begins with an acknowledged write, so there must be one first.
     require(writer.awaitMore(ROWS_BEFORE, LIMIT));

@@ -17,7 +17,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
 /** Polls the managers' verdict on the primary, and counts how often it changes. */
-final class VerdictPoller implements AutoCloseable {
+public final class VerdictPoller implements AutoCloseable {
 
   private static final Duration PAUSE = Duration.ofMillis(50);
 
@@ -42,7 +42,7 @@ final class VerdictPoller implements AutoCloseable {
     this.thread = Thread.ofPlatform().name("verdicts").daemon().unstarted(this::watch);
   }
 
-  static VerdictPoller of(LocalCluster cluster) {
+  public static VerdictPoller of(LocalCluster cluster) {
     VerdictPoller seen = new VerdictPoller(cluster);
     seen.thread.start();
     return seen;
@@ -80,7 +80,7 @@ final class VerdictPoller implements AutoCloseable {
   }
 
   /** Returns how often the verdict changed to anything but healthy. */
-  int suspicions() {
+  public int suspicions() {
     return times().entrySet().stream()
         .filter(entry -> entry.getKey() != Verdict.VERDICT_HEALTHY)
         .mapToInt(Map.Entry::getValue)

@@ -1,7 +1,4 @@
-/**
- * Breaks real processes on purpose, checks every acknowledged write, and measures how long writes
- * stop.
- */
+/** Runs real clusters, and injects faults into their processes and networks. */
 @NullMarked
 package dev.primacy.chaos;
 

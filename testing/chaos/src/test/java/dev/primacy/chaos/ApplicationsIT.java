@@ -3,8 +3,8 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.core.cluster.Address;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;

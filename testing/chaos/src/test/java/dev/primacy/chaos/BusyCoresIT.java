@@ -1,11 +1,12 @@
 package dev.primacy.chaos;
 
+import dev.primacy.chaos.bench.SaturationBench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.chaos.ClusterUnderTest.Cure;
-import dev.primacy.core.cluster.ManagerId;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.decision.LeaderPlacement;
 import dev.primacy.localcluster.LocalCluster;
 import java.sql.SQLException;

@@ -3,8 +3,8 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.core.cluster.ManagerId;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalCluster;

@@ -1,7 +1,7 @@
 package dev.primacy.chaos;
 
-import dev.primacy.core.cluster.Address;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.operatorclient.ConnectionString;
 import java.sql.Connection;

@@ -1,5 +1,7 @@
 package dev.primacy.chaos;
 
+import dev.primacy.chaos.bench.OneClusterBench;
+import dev.primacy.chaos.bench.ClientsBench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -11,7 +13,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.primacy.client.CommitOutcome;
 import dev.primacy.client.PrimacyDataSource;
 import dev.primacy.client.UnansweredCommitException;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.NodePostgres;

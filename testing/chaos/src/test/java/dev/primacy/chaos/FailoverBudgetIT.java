@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.StatusResponse;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalCluster;
 import java.sql.SQLException;

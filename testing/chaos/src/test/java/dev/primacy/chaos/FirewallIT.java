@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.Verdict;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;

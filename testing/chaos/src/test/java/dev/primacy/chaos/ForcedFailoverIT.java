@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.api.v1.CompletenessKind;
 import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.OperationRecord;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalCluster;
 import java.sql.SQLException;

@@ -3,7 +3,7 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.NodeStatus;
-import dev.primacy.core.cluster.ManagerId;
+import dev.primacy.core.id.ManagerId;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;

@@ -1,7 +1,7 @@
 package dev.primacy.chaos;
 
-import dev.primacy.core.cluster.ManagerId;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;

@@ -7,7 +7,7 @@ import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.chaos.ClusterUnderTest.Cure;
 import dev.primacy.chaos.HostNetworkNamespaces.Direction;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.NodePostgres;

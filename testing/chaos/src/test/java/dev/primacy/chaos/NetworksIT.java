@@ -1,5 +1,7 @@
 package dev.primacy.chaos;
 
+import dev.primacy.chaos.bench.BenchmarkReport;
+import dev.primacy.chaos.bench.MachineInfo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;

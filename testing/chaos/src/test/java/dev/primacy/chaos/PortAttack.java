@@ -2,7 +2,7 @@ package dev.primacy.chaos;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.LocalClusterLayout;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -2,7 +2,7 @@ package dev.primacy.chaos;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.primacy.cli.CommandContext;
+import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.Main;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.StartupCacheTraining;

@@ -1,5 +1,6 @@
 package dev.primacy.chaos;
 
+import dev.primacy.chaos.bench.TopologyBench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.primacy.chaos;
 
-import dev.primacy.core.cluster.Address;
+import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;

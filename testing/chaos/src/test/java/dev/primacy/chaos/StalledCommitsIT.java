@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.api.v1.Absence;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.MissingSyncStandby;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalCluster;

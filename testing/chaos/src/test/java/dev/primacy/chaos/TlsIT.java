@@ -1,5 +1,7 @@
 package dev.primacy.chaos;
 
+import dev.primacy.chaos.bench.TopologyBench;
+import dev.primacy.chaos.bench.ClientsBench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -7,9 +9,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.certificates.PrivateCa;
 import dev.primacy.client.PrimacyDataSource;
-import dev.primacy.core.cluster.Address;
-import dev.primacy.core.cluster.ManagerId;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;

@@ -1,9 +1,10 @@
 package dev.primacy.chaos;
 
+import dev.primacy.chaos.bench.OneClusterBench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;

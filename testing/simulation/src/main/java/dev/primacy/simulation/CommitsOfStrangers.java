@@ -1,9 +1,9 @@
 package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.DurabilityRule;
-import dev.primacy.core.cluster.Operation;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.durability.Reign;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.simulation.postgres.SimulatedHost;

@@ -1,16 +1,18 @@
 package dev.primacy.simulation;
 
+import dev.primacy.simulation.scenario.SimulatedFault;
+import dev.primacy.simulation.scenario.Scenario;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
-import dev.primacy.core.cluster.EpochCause;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Operation;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.cluster.SyncStandbyGrant;
-import dev.primacy.core.cluster.Verdict;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.node.AgentMemory;
-import dev.primacy.core.node.Order;
+import dev.primacy.core.order.Order;
 import dev.primacy.simulation.engine.Dice;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedHost.ManualOperations;

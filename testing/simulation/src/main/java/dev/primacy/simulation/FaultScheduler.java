@@ -1,8 +1,9 @@
 package dev.primacy.simulation;
 
+import dev.primacy.simulation.scenario.SimulatedFault;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.SyncStandbyGrant;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.simulation.engine.Dice;
 import java.util.List;
 

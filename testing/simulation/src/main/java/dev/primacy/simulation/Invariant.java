@@ -1,13 +1,13 @@
 package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.Order;
+import dev.primacy.core.order.Order;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
 

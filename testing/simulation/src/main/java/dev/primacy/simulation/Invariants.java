@@ -1,35 +1,35 @@
 package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.Completeness;
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.FencingEvidence;
-import dev.primacy.core.cluster.ForcedFailover;
-import dev.primacy.core.cluster.ForcedFailover.Accepted;
-import dev.primacy.core.cluster.Loss;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Operation;
-import dev.primacy.core.cluster.OperationRecord;
+import dev.primacy.core.evidence.Completeness;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.evidence.FencingEvidence;
+import dev.primacy.core.operation.ForcedFailover;
+import dev.primacy.core.operation.ForcedFailover.Accepted;
+import dev.primacy.core.evidence.Loss;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.cluster.Position;
-import dev.primacy.core.cluster.PrimaryChoice;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.cluster.RebuildReason;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.cluster.SyncStandbyGrant;
-import dev.primacy.core.cluster.Timeline;
-import dev.primacy.core.cluster.Verdict;
-import dev.primacy.core.decision.ClusterView;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.wal.Timeline;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.decision.Decision;
 import dev.primacy.core.decision.DecisionMaker;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.Goal;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.Order;
-import dev.primacy.core.node.OrderStamp;
+import dev.primacy.core.order.Order;
+import dev.primacy.core.order.OrderStamp;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
 import java.time.Duration;
@@ -49,7 +49,7 @@ import java.util.TreeSet;
  * <p>Two are not checked here. An epoch in the log grows only by one, by construction. I10 concerns
  * the stream of topology changes, which the simulator does not contain.
  */
-final class Invariants {
+public final class Invariants {
 
   private Invariants() {}
 
@@ -687,7 +687,7 @@ final class Invariants {
    * can also know it from a standby whose agent it hears, if that standby can connect to the
    * primary or still receives WAL from it.
    */
-  static final class ServingPrimariesStay implements Invariant {
+  public static final class ServingPrimariesStay implements Invariant {
 
     @Override
     public void appended(

@@ -1,12 +1,12 @@
 package dev.primacy.simulation;
 
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.Lease;
-import dev.primacy.core.node.Order;
+import dev.primacy.core.order.Lease;
+import dev.primacy.core.order.Order;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.primacy.simulation;
 
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.simulation.engine.Dice;
 

@@ -2,7 +2,7 @@ package dev.primacy.simulation;
 
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.Order;
+import dev.primacy.core.order.Order;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;

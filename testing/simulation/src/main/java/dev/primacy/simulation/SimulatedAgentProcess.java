@@ -1,5 +1,6 @@
 package dev.primacy.simulation;
 
+import dev.primacy.simulation.scenario.Scenario;
 import static dev.primacy.core.safeguard.Safeguard.STOP_AT_LEASE_EXPIRY;
 
 import dev.primacy.core.cluster.NodeSettings;
@@ -7,7 +8,7 @@ import dev.primacy.core.node.AgentAction;
 import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.node.AgentLoop;
 import dev.primacy.core.node.AgentMemory;
-import dev.primacy.core.node.Lease;
+import dev.primacy.core.order.Lease;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.LongRunningEffects;

@@ -2,14 +2,14 @@ package dev.primacy.simulation;
 
 import static dev.primacy.core.safeguard.Safeguard.ORDER_CARRIES_RECORD;
 
-import dev.primacy.core.cluster.ManagerId;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Position;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Position;
 import dev.primacy.core.control.Controller;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.control.ControllerOutput;
-import dev.primacy.core.decision.NoActionReason;
-import dev.primacy.core.node.Order;
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.order.Order;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.time.MonoTime;

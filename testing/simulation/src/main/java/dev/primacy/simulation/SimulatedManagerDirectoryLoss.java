@@ -4,13 +4,13 @@ import static dev.primacy.core.safeguard.Safeguard.RECOVERY_FENCES_OLD_MANAGERS;
 import static dev.primacy.core.safeguard.Safeguard.RECOVERY_WAITS_FOR_MISSING_NODES;
 
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
-import dev.primacy.core.cluster.RecoveryGeneration;
+import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.Incarnation;
+import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.Order;
+import dev.primacy.core.order.Order;
 import dev.primacy.core.recovery.ClusterRecoverySource;
 import dev.primacy.core.recovery.RecoveryPlan;
 import dev.primacy.core.safeguard.Safeguards;

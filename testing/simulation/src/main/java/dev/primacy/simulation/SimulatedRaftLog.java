@@ -3,7 +3,7 @@ package dev.primacy.simulation;
 import static dev.primacy.core.safeguard.Safeguard.COMMAND_BOUND_TO_TERM;
 
 import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.cluster.ClusterId;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.Entry.Change;

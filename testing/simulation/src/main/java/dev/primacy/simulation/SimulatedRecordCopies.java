@@ -1,7 +1,7 @@
 package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.node.RecordCopy;
+import dev.primacy.core.order.RecordCopy;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;

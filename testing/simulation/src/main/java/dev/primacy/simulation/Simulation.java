@@ -1,10 +1,13 @@
 package dev.primacy.simulation;
 
+import dev.primacy.simulation.scenario.Scenario;
+import dev.primacy.simulation.search.RunStatistics;
+import dev.primacy.simulation.search.SimulationResult;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.DurabilityRule;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Operation;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.durability.Reign;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -26,7 +29,7 @@ public final class Simulation {
   }
 
   /** Runs a scenario. If it fails, it is run again with a trace. */
-  static SimulationResult run(Scenario scenario) {
+  public static SimulationResult run(Scenario scenario) {
     SimulationResult result = tryOut(scenario);
     return result instanceof SimulationResult.Failed
         ? new Simulation(scenario, TRACED).run()
@@ -34,7 +37,7 @@ public final class Simulation {
   }
 
   /** Runs a scenario without a trace. */
-  static SimulationResult tryOut(Scenario scenario) {
+  public static SimulationResult tryOut(Scenario scenario) {
     return new Simulation(scenario, 0).run();
   }
 

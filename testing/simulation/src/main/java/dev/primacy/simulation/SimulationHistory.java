@@ -1,15 +1,15 @@
 package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.Completeness;
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.Lsn;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Position;
-import dev.primacy.core.cluster.PrimaryChoice;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.evidence.Completeness;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.cluster.Timeline;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.LoggedDurabilityRule;
+import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Operation;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.durability.Reign;
 
 /**
  * Checks whether a simulated cluster is right to stay down until an operator acts.

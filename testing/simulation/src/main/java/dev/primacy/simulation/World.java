@@ -1,17 +1,19 @@
 package dev.primacy.simulation;
 
+import dev.primacy.simulation.scenario.Scenario;
+import dev.primacy.simulation.search.RunStatistics;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.CreateCluster;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
-import dev.primacy.core.cluster.ManagerId;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.control.Controller;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.Order;
+import dev.primacy.core.order.Order;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.engine.Clockwork;

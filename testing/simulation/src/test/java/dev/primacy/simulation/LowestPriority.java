@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * values of threads only within a session (sched(7), "The autogroup feature"), and each server of
  * those tests has its own. So this JVM gets its own session too, with nice 19.
  */
-final class LowestPriority implements BeforeAllCallback {
+public final class LowestPriority implements BeforeAllCallback {
 
   private static final Path SESSION_PRIORITY = Path.of("/proc/self/autogroup");
 

@@ -3,9 +3,9 @@ package dev.primacy.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Operation;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
 import java.util.List;
@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
  * random scenarios, so each is scripted. It must pass with all safeguards and break an invariant
  * without the tested one.
  */
-final class ScriptedCanaryTest {
+public final class ScriptedCanaryTest {
 
-  static final List<Safeguard> SAFEGUARDS = List.of(Safeguard.REBUILD_VOIDS_GRANTS);
+  public static final List<Safeguard> SAFEGUARDS = List.of(Safeguard.REBUILD_VOIDS_GRANTS);
 
   private static Stage three(Safeguards safeguards) {
     return new Stage(safeguards, 3, 2);

@@ -2,8 +2,8 @@ package dev.primacy.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.DurabilityRule;
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ContractWorld;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalServer;

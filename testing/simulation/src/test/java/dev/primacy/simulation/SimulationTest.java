@@ -1,5 +1,7 @@
 package dev.primacy.simulation;
 
+import dev.primacy.simulation.scenario.Scenario;
+import dev.primacy.simulation.search.Search;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;

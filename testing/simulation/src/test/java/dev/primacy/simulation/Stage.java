@@ -1,10 +1,12 @@
 package dev.primacy.simulation;
 
+import dev.primacy.simulation.scenario.Scenario;
+import dev.primacy.simulation.scenario.ScenarioDraft;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Operation;
-import dev.primacy.core.cluster.Reign;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.durability.Reign;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.safeguard.Safeguards;
 import java.util.List;
@@ -16,7 +18,7 @@ import java.util.function.BooleanSupplier;
  * A simulated cluster in which only the scripted faults occur, for schedules that are too long for
  * random scenarios. The invariants are checked as always.
  */
-final class Stage {
+public final class Stage {
 
   private static final long MILLI = 1000;
   private static final long PATIENCE = 20_000 * MILLI;
@@ -41,13 +43,13 @@ final class Stage {
         200);
   }
 
-  Stage(Scenario scenario, int tracedLines) {
+  public Stage(Scenario scenario, int tracedLines) {
     world = new World(scenario, tracedLines);
     world.start();
     until("all are admitted", this::isWell);
   }
 
-  boolean isWell() {
+  public boolean isWell() {
     int nodes = world.scenario().nodes();
     int required = world.scenario().policy().required();
     ClusterState state = world.raft().state();
@@ -61,7 +63,7 @@ final class Stage {
 
   // --- roles ---
 
-  NodeId primary() {
+  public NodeId primary() {
     return reign().primary();
   }
 
@@ -69,7 +71,7 @@ final class Stage {
     return world.raft().state().reigns().getLast();
   }
 
-  ClusterState state() {
+  public ClusterState state() {
     return world.raft().state();
   }
 
@@ -77,7 +79,7 @@ final class Stage {
     return world.agents().keySet().stream().filter(n -> !n.equals(primary())).toList();
   }
 
-  List<NodeId> nodes() {
+  public List<NodeId> nodes() {
     return List.copyOf(world.agents().keySet());
   }
 
@@ -85,7 +87,7 @@ final class Stage {
     return world.agent(node);
   }
 
-  Node logged(NodeId node) {
+  public Node logged(NodeId node) {
     return state().nodes().find(node).orElseThrow();
   }
 
@@ -95,18 +97,18 @@ final class Stage {
 
   // --- events ---
 
-  void orderSwitchover() {
+  public void orderSwitchover() {
     new SimulatedOperator(world).move();
   }
 
   /** Stops agent and server of a host for a while. Its kernel still accepts connections. */
-  void stall(NodeId node, long millis) {
+  public void stall(NodeId node, long millis) {
     agent(node).freezeHost(true);
     pass(millis);
     agent(node).freezeHost(false);
   }
 
-  String trace() {
+  public String trace() {
     return String.join("\n", world.trace().lines());
   }
 
@@ -137,7 +139,7 @@ final class Stage {
     world.network().shutPort(node.name(), shut);
   }
 
-  void commits(int more) {
+  public void commits(int more) {
     long before = world.clients().acknowledged();
     until(more + " commits", () -> world.clients().acknowledged() >= before + more);
   }
@@ -146,7 +148,7 @@ final class Stage {
     world.clock().runUntil(world.clock().micros() + millis * MILLI);
   }
 
-  void until(String what, BooleanSupplier condition) {
+  public void until(String what, BooleanSupplier condition) {
     long deadline = world.clock().micros() + PATIENCE;
     while (!condition.getAsBoolean()) {
       if (!world.clock().hasEventUntil(deadline)) {

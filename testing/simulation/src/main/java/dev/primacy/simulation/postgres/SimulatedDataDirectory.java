@@ -2,10 +2,10 @@ package dev.primacy.simulation.postgres;
 
 import static dev.primacy.core.safeguard.Safeguard.TIMELINE_IDS;
 
-import dev.primacy.core.cluster.Lineage;
-import dev.primacy.core.cluster.NodeId;
-import dev.primacy.core.cluster.Position;
-import dev.primacy.core.cluster.Timeline;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.engine.Dice;

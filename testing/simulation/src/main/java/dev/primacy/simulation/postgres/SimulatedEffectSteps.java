@@ -8,7 +8,7 @@ import static dev.primacy.core.safeguard.Safeguard.SENTINEL_RULE_ON_STANDBY;
 import static dev.primacy.core.safeguard.Safeguard.START_AS_STANDBY;
 import static dev.primacy.core.safeguard.Safeguard.TIMELINE_NUMBER_IS_EPOCH;
 
-import dev.primacy.core.cluster.Timeline;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Checkpoint;

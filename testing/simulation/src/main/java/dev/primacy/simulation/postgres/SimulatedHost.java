@@ -2,7 +2,7 @@ package dev.primacy.simulation.postgres;
 
 import static dev.primacy.core.safeguard.Safeguard.SENTINEL_RULE_ON_STANDBY;
 
-import dev.primacy.core.cluster.NodeId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.engine.Clockwork;
 import dev.primacy.simulation.engine.Dice;

@@ -1,6 +1,6 @@
 package dev.primacy.simulation.postgres;
 
-import dev.primacy.core.cluster.Timeline;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.simulation.engine.Dice;
 import dev.primacy.simulation.engine.SimulatedProcess;
 import java.util.ArrayList;

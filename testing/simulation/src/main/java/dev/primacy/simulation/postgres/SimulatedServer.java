@@ -5,8 +5,8 @@ import static dev.primacy.core.safeguard.Safeguard.DETACH_ENDS_WAL_RECEIVER;
 import static dev.primacy.core.safeguard.Safeguard.REPLAY_BEFORE_COUNTING;
 import static dev.primacy.core.safeguard.Safeguard.SENTINEL_RULE_ON_STANDBY;
 
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.Lsn;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.LocalServer;

@@ -1,6 +1,6 @@
 package dev.primacy.simulation.postgres;
 
-import dev.primacy.core.cluster.Timeline;
+import dev.primacy.core.wal.Timeline;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 

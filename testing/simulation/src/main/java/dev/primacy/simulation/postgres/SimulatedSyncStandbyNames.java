@@ -1,7 +1,7 @@
 package dev.primacy.simulation.postgres;
 
-import dev.primacy.core.cluster.DurabilityRule;
-import dev.primacy.core.cluster.SyncStandbyGrant;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.SyncStandbyGrant;
 import java.util.List;
 
 /** The value of {@code synchronous_standby_names} on a simulated server, parsed. */

@@ -1,10 +1,10 @@
 package dev.primacy.simulation.postgres;
 
-import dev.primacy.core.cluster.Epoch;
-import dev.primacy.core.cluster.Lineage;
-import dev.primacy.core.cluster.Lsn;
-import dev.primacy.core.cluster.Position;
-import dev.primacy.core.cluster.Timeline;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.simulation.postgres.SimulatedWalRecord.Payload.Initial;
 import dev.primacy.simulation.postgres.SimulatedWalRecord.Payload.Marker;
 import org.jspecify.annotations.Nullable;

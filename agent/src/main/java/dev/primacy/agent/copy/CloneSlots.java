@@ -1,0 +1,158 @@
+package dev.primacy.agent.copy;
+
+import dev.primacy.core.id.Address;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.process.BackgroundTask;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.session.SqlText;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The replication slots that this node's clones and rewinds have on their sources. Such a slot
+ * keeps the WAL that a clone needs until it has caught up, however long the copy takes. A file
+ * beside the agent's state names the slots, so that they are deleted even if the agent starts again
+ * meanwhile.
+ */
+public final class CloneSlots {
+
+  public static final String PREFIX = "primacy_clone_";
+
+  private static final Logger LOG = LoggerFactory.getLogger(CloneSlots.class);
+
+  private static final long CAUGHT_UP_BYTES = 16L << 20;
+  private static final Duration PAUSE = Duration.ofSeconds(10);
+  private static final String UNDEFINED_OBJECT = "42704";
+  private static final List<String> EXISTS_OR_NONE_FREE = List.of("42710", "53400", "55000");
+
+  private final LocalServerSettings config;
+  private final Path note;
+  private final BackgroundTask releases = BackgroundTask.named("clone-slots");
+
+  public CloneSlots(LocalServerSettings config) {
+    this.config = config;
+    this.note = config.stateDir().resolve("clone.slots");
+  }
+
+  /**
+   * Returns the options with which {@code pg_basebackup} creates a new slot on {@code source}. The
+   * slots of earlier attempts are deleted first, because a server has only a few.
+   */
+  public synchronized List<String> create(Address source) throws IOException {
+    return List.of("--create-slot", "--slot=" + newName(source));
+  }
+
+  /** Lets the source of a rewind keep its WAL, from its last checkpoint on. */
+  public synchronized void reserve(Address source) throws IOException, SQLException {
+    try (Connection connection = new CopySource(config, source).connectForReplication();
+        Statement statement = connection.createStatement()) {
+      Optional<String> earlier =
+          DurableFiles.read(note)
+              .orElse("")
+              .lines()
+              .filter(slot -> slot.startsWith(source + " "))
+              .findFirst();
+      String name = earlier.isPresent() ? earlier.get().split(" ", 2)[1] : newName(source);
+      statement.execute("CREATE_REPLICATION_SLOT " + name + " PHYSICAL RESERVE_WAL");
+    } catch (SQLException e) {
+      if (!EXISTS_OR_NONE_FREE.contains(String.valueOf(e.getSQLState()))) {
+        throw e;
+      }
+    }
+  }
+
+  private String newName(Address source) throws IOException {
+    release(Optional.empty());
+    String name = PREFIX + Long.toHexString(new SecureRandom().nextLong());
+    DurableFiles.write(note, DurableFiles.read(note).orElse("") + source + " " + name + "\n");
+    return name;
+  }
+
+  /**
+   * Begins to delete the slots that are no longer needed, if it is time for that.
+   *
+   * @param end the end of this node's WAL; a slot stays until its source has hardly more
+   */
+  public void keepOn(Lsn end) {
+    if (Files.exists(note)) {
+      releases.start(PAUSE, () -> releaseSoon(end));
+    }
+  }
+
+  private void releaseSoon(Lsn end) {
+    try {
+      release(Optional.of(end));
+    } catch (IOException e) {
+      LOG.warn("cannot delete the replication slot of the last clone", e);
+    }
+  }
+
+  /**
+   * @param end empty if no clone needs a slot any more
+   */
+  private void release(Optional<Lsn> end) throws IOException {
+    for (String slot : DurableFiles.read(note).orElse("").lines().toList()) {
+      if (isReleased(slot, end)) {
+        forget(slot);
+      }
+    }
+  }
+
+  private synchronized void forget(String slot) throws IOException {
+    List<String> others =
+        DurableFiles.read(note).orElse("").lines().filter(s -> !s.equals(slot)).toList();
+    if (others.isEmpty()) {
+      DurableFiles.delete(note);
+    } else {
+      DurableFiles.write(note, String.join("\n", others) + "\n");
+    }
+  }
+
+  private boolean isReleased(String slot, Optional<Lsn> end) throws IOException {
+    String[] words = slot.split(" ", 2);
+    Optional<Address> source = Address.parse(words[0]);
+    if (source.isEmpty() || words.length < 2) {
+      return true; // the file was damaged
+    }
+    try (Connection connection = new CopySource(config, source.get()).connectForReplication();
+        Statement statement = connection.createStatement()) {
+      if (end.isPresent() && end(statement).bytesSince(end.get()) > CAUGHT_UP_BYTES) {
+        return false;
+      }
+      statement.execute("DROP_REPLICATION_SLOT " + words[1]);
+      return true;
+    } catch (SQLException e) {
+      return UNDEFINED_OBJECT.equals(e.getSQLState()); // otherwise it is tried again
+    }
+  }
+
+  private static Lsn end(Statement statement) throws SQLException {
+    try (ResultSet row = statement.executeQuery("IDENTIFY_SYSTEM")) {
+      row.next();
+      return Lsn.parse(row.getString("xlogpos"));
+    }
+  }
+
+  /**
+   * Deletes a clone's slot on this server, its source. This is done if the slot keeps more WAL than
+   * there is room left for: the clone has probably ended with its host. If not, it has to begin
+   * again, but this server goes on.
+   */
+  public static void abandon(SuperuserSession session, String slot) throws SQLException {
+    session.execute("select pg_drop_replication_slot(" + SqlText.literal(slot) + ")");
+    LOG.warn("deleted the replication slot {}: its WAL would have filled the disk", slot);
+  }
+}

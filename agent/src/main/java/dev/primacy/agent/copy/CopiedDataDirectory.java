@@ -1,0 +1,44 @@
+package dev.primacy.agent.copy;
+
+import dev.primacy.core.id.Address;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.config.EditedFiles;
+import dev.primacy.postgres.config.HostFileBackup;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.datadir.WalEndAtFollow;
+import java.io.IOException;
+import java.sql.SQLException;
+
+/**
+ * A data directory that was copied from another node, completely or in part. It still has the other
+ * node's settings and durability rule, so a start would make it a second primary.
+ */
+public record CopiedDataDirectory(DataDirectory directory) {
+
+  /**
+   * Turns the copy into data of this host: detached, and with the sentinel as durability rule. The
+   * token is written last.
+   */
+  public void settle(LocalServerSettings config, Address source, long token)
+      throws SQLException, IOException {
+    directory.sync(); // the copying programs do not: they would sync file by file
+    directory.putStandbySignal();
+    EditedFiles edited = new HostFileBackup(config).restoreInto(directory.path());
+    DurableFiles.write(
+        directory.autoConfFile(),
+        edited
+            .settingsByHand()
+            .with(OwnedSettings.detached(config, directory.majorVersion()))
+            .text());
+    directory.endBootstrap();
+    new WalEndAtFollow(directory).forget();
+    new StandbyNote(directory).put();
+    new HostOwnedFiles(config).put(directory.path(), edited);
+    new CopySource(config, source).fetchHistory(directory.history());
+    directory.writeToken(token);
+  }
+}

@@ -1,0 +1,256 @@
+package dev.primacy.agent.copy;
+
+import dev.primacy.core.id.Address;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.TextWithAnyBytes;
+import dev.primacy.postgres.session.ConnInfo;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.EpochMarkerTable;
+import dev.primacy.postgres.wal.HistoryFiles;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.SessionOptions;
+import dev.primacy.postgres.wal.TwinTimelines;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Properties;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The node from which data are copied. Primacy connects to it with the replication role. Each
+ * cluster grants that role a few extra rights, which reveal nothing that a base backup would not.
+ */
+public final class CopySource {
+
+  private static final String UNDEFINED_FILE = "58P01";
+  private static final int CONNECT_SECONDS = 5;
+  private static final int ANSWER_SECONDS = 10;
+  private static final String TABLESPACES =
+      """
+      select oid, pg_tablespace_location(oid) from pg_tablespace
+      where pg_tablespace_location(oid) like '/%'
+      """;
+  private static final String BESIDE_TABLESPACES =
+      """
+      select pg_tablespace_location(t.oid) || '/' || name
+      from pg_tablespace t, pg_ls_dir('pg_tblspc/' || t.oid, true, false) name
+      where name not like 'PG\\_' || current_setting('server_version_num')::int / 10000 || '\\_%'
+      """;
+
+  private final LocalServerSettings config;
+  private final Address address;
+
+  public CopySource(LocalServerSettings config, Address address) {
+    this.config = config;
+    this.address = address;
+  }
+
+  /**
+   * Returns the statements that grant these rights, for the database {@link
+   * EpochMarkerTable#DATABASE}.
+   */
+  public static List<String> rights(String role) {
+    return List.of(
+        "grant execute on function primacy.checkpoint() to " + role,
+        "grant usage on schema primacy to " + role,
+        "grant connect on database " + OwnDatabase.NAME + " to " + role,
+        """
+        grant execute on function pg_catalog.pg_ls_dir(text, boolean, boolean),
+          pg_catalog.pg_stat_file(text, boolean), pg_catalog.pg_read_binary_file(text),
+          pg_catalog.pg_read_binary_file(text, bigint, bigint, boolean) to
+        """
+            + role);
+  }
+
+  /** Returns the connection string for {@code pg_rewind}. */
+  public String conninfo() {
+    Map<String, String> words = new LinkedHashMap<>();
+    words.put("host", address.host());
+    words.put("port", Integer.toString(address.port()));
+    words.put("user", config.replication().user());
+    words.put("dbname", OwnDatabase.NAME);
+    words.put("gssencmode", "disable");
+    // A slow source is waited for. These end the wait for a host that is gone.
+    words.put("keepalives_idle", "30");
+    words.put("keepalives_interval", "30");
+    return new ConnInfo(words).text();
+  }
+
+  /**
+   * Runs a checkpoint on the source, so that its control file names its current timeline. After a
+   * promotion the file names the old timeline until the first checkpoint. {@code pg_rewind} up to
+   * version 15 then finds nothing to do and reports success. The checkpoint writes all changed
+   * pages, so only the deadline limits it.
+   */
+  public EffectOutcome checkpoint(Deadline deadline) throws SQLException, IOException {
+    try (Connection connection = connect()) {
+      Optional<String> distrust = OwnDatabase.distrust(connection);
+      if (distrust.isPresent()) {
+        return EffectOutcome.failed(distrust.get());
+      }
+      Statement statement = connection.createStatement(); // ends with the connection
+      try (ResultSet row =
+          statement.executeQuery("select timeline_id from pg_control_checkpoint()")) {
+        if (row.next() && row.getInt(1) == Integer.parseInt(segment(), 0, 8, 16)) {
+          return EffectOutcome.DONE; // another one would only remove WAL
+        }
+      }
+      connection.setNetworkTimeout(Runnable::run, 0);
+      if (LongStatement.run(() -> statement.execute("select primacy.checkpoint()"), deadline)) {
+        return EffectOutcome.DONE;
+      }
+      connection.abort(Runnable::run); // the only way to end the wait of the other thread
+      return EffectOutcome.failed(
+          "the checkpoint on " + address + " took too long or was cancelled");
+    }
+  }
+
+  /** Returns whether the source's WAL reaches back to this position. */
+  public boolean hasWalFrom(Lsn start) throws SQLException, IOException {
+    String query =
+        """
+        select from pg_ls_dir('pg_wal', true, false) name where length(name) = 24
+        and substr(name, 9) = substr(pg_walfile_name('%s'), 9)
+        """
+            .formatted(new Lsn(start.value() + 1));
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement();
+        ResultSet rows = statement.executeQuery(query)) {
+      return rows.next();
+    }
+  }
+
+  /** Returns the directories of the tablespaces outside the data directory, by OID. */
+  public SortedMap<Long, Path> tablespaces() throws SQLException, IOException {
+    SortedMap<Long, Path> locations = new TreeMap<>();
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement();
+        ResultSet rows = statement.executeQuery(TABLESPACES)) {
+      while (rows.next()) {
+        locations.put(rows.getLong(1), Path.of(rows.getString(2)));
+      }
+    }
+    return locations;
+  }
+
+  /**
+   * Returns something that is in a directory of a tablespace and does not belong to it. {@code
+   * pg_rewind} would copy it.
+   */
+  public Optional<Path> foreignFile() throws SQLException, IOException {
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement();
+        ResultSet rows = statement.executeQuery(BESIDE_TABLESPACES)) {
+      return rows.next() ? Optional.of(Path.of(rows.getString(1))) : Optional.empty();
+    }
+  }
+
+  /** Returns the name of the segment file that the source is writing. */
+  public String segment() throws SQLException, IOException {
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement();
+        ResultSet row =
+            statement.executeQuery("select pg_walfile_name(pg_current_wal_flush_lsn())")) {
+      row.next();
+      return row.getString(1);
+    }
+  }
+
+  /** Writes and flushes one WAL record on the source, so that its flush position moves on. */
+  public void writeOn() throws SQLException, IOException {
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement()) {
+      statement.execute("select pg_logical_emit_message(true, 'primacy', 'rewind')");
+    }
+  }
+
+  /**
+   * Fetches the timeline history files. A base backup contains only the newest one, but a standby
+   * that follows this node later requests all of them.
+   */
+  void fetchHistory(HistoryFiles copy) throws SQLException, IOException {
+    int own = copy.newestNumber();
+    if (own == 1) {
+      return;
+    }
+    try (Connection connection = connectForReplication();
+        Statement statement = connection.createStatement()) {
+      for (int timeline = 2; timeline <= own; timeline++) {
+        if (!copy.exists(timeline)) {
+          Optional<String> text = historyFile(statement, timeline);
+          if (text.isPresent()) {
+            DurableFiles.write(copy.file(timeline), text.get());
+          }
+        }
+      }
+    }
+  }
+
+  /** Returns the first timeline from {@code first} on of which the source has a twin. */
+  public OptionalInt twin(HistoryFiles own, int first) throws SQLException, IOException {
+    int newest = own.newestNumber();
+    try (Connection connection = connectForReplication();
+        Statement statement = connection.createStatement()) {
+      for (int timeline = Math.max(2, first); timeline <= newest; timeline++) {
+        if (new TwinTimelines(own).isTwin(timeline, historyFile(statement, timeline).orElse(""))) {
+          return OptionalInt.of(timeline);
+        }
+      }
+    }
+    return OptionalInt.empty();
+  }
+
+  private static Optional<String> historyFile(Statement statement, int timeline)
+      throws SQLException {
+    try (ResultSet file = statement.executeQuery("TIMELINE_HISTORY " + timeline)) {
+      return file.next()
+          ? Optional.of(TextWithAnyBytes.decode(file.getBytes(2)))
+          : Optional.empty();
+    } catch (SQLException e) {
+      // The source has no file for this number, so its history does not contain it.
+      if (!UNDEFINED_FILE.equals(e.getSQLState())) {
+        throw e;
+      }
+      return Optional.empty();
+    }
+  }
+
+  /** Opens a replication connection, as a WAL receiver does. */
+  public Connection connectForReplication() throws SQLException, IOException {
+    return connect("", Map.of("replication", "true", "preferQueryMode", "simple"));
+  }
+
+  private Connection connect() throws SQLException, IOException {
+    return connect(OwnDatabase.NAME, Map.of("tcpKeepAlive", "true"));
+  }
+
+  private Connection connect(String database, Map<String, String> options)
+      throws SQLException, IOException {
+    Properties properties = new Properties();
+    options.forEach(properties::setProperty);
+    properties.setProperty("user", config.replication().user());
+    properties.setProperty(
+        "password", HostOwnedFiles.password(config.replication().passwordFile()));
+    properties.setProperty("ApplicationName", "primacy");
+    properties.setProperty("assumeMinServerVersion", "13");
+    properties.setProperty("connectTimeout", Integer.toString(CONNECT_SECONDS));
+    properties.setProperty("socketTimeout", Integer.toString(ANSWER_SECONDS));
+
+    properties.setProperty("options", SessionOptions.forReplicationRole(config));
+    return DriverManager.getConnection("jdbc:postgresql://" + address + "/" + database, properties);
+  }
+}

@@ -1,0 +1,127 @@
+package dev.primacy.agent.copy;
+
+import dev.primacy.api.v1.Copying;
+import dev.primacy.postgres.process.EffectOutcome;
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Ends a copy before it fills the disk. {@code pg_basebackup} says how large the copy will be as
+ * soon as it begins.
+ */
+public final class CopySpace {
+
+  private static final long RESERVE_BYTES = 1L << 30;
+  private static final int RESERVE_PART = 20;
+  private static final long MEGABYTE = 1L << 20;
+
+  /** On these, files need less space than their size. */
+  private static final Set<String> COMPRESSING = Set.of("btrfs", "zfs");
+
+  private final List<Path> places;
+  private final Optional<Path> wal;
+  private final Path present;
+  private volatile Optional<String> shortage = Optional.empty();
+
+  /**
+   * @param places an existing directory on each disk that gets a part of the copy
+   * @param wal the directory on another disk that gets its WAL; empty if there is none
+   * @param present the data directory that the copy will replace
+   */
+  public CopySpace(List<Path> places, Optional<Path> wal, Path present) {
+    this.places = List.copyOf(places);
+    this.wal = wal.filter(Files::exists);
+    this.present = present;
+  }
+
+  /**
+   * Whether {@code bytes} more would nearly fill the disk. A full disk would do more harm than a
+   * node that comes back later.
+   */
+  public static boolean lacks(Path place, long bytes) throws IOException {
+    return room(place) < bytes;
+  }
+
+  /** Returns how many bytes may still be written there; negative if the disk is nearly full. */
+  public static long room(Path place) throws IOException {
+    FileStore disk = Files.getFileStore(place);
+    return disk.getUsableSpace() - reserve(disk);
+  }
+
+  private static long reserve(FileStore disk) throws IOException {
+    return Math.min(RESERVE_BYTES, disk.getTotalSpace() / RESERVE_PART);
+  }
+
+  /** Returns true once a line of the program's output shows that the rest will not fit. */
+  public boolean isTooSmall(String line) {
+    try {
+      Optional<Copying> progress = CopyProgress.parse(line);
+      if (progress.isPresent() && shortage.isEmpty()) {
+        Copying copy = progress.get();
+        shortage = shortage(copy.getTotalBytes() - copy.getDoneBytes());
+      }
+      return shortage.isPresent();
+    } catch (IOException e) {
+      return false; // then the copy will fail with a better reason
+    }
+  }
+
+  private Optional<String> shortage(long rest) throws IOException {
+    Set<FileStore> disks = disks();
+    long free = 0;
+    for (FileStore disk : disks) {
+      free += Math.max(0, disk.getUsableSpace() - reserve(disk));
+    }
+    if (free < rest && disks.stream().noneMatch(d -> COMPRESSING.contains(d.type()))) {
+      return Optional.of(describe(rest, disks));
+    }
+    // Each disk gets only a part of the copy, and how much is not known beforehand.
+    for (Path place : Stream.concat(places.stream(), wal.stream()).toList()) {
+      if (lacks(place, 0)) {
+        return Optional.of("the disk of %s is nearly full".formatted(place));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Set<FileStore> disks() throws IOException {
+    Set<FileStore> disks = new HashSet<>();
+    for (Path place : places) {
+      disks.add(Files.getFileStore(place));
+    }
+    return disks;
+  }
+
+  /** Describes a copy that filled a disk before its size was known. */
+  public String words(String failure) {
+    return "the copy does not fit beside the old data; %s (%s)".formatted(wayOut(), failure);
+  }
+
+  private String wayOut() {
+    return "free some space, or stop PostgreSQL on this node and delete %s if its old data are not needed"
+        .formatted(present);
+  }
+
+  private String describe(long rest, Set<FileStore> disks) throws IOException {
+    long free = 0;
+    for (FileStore disk : disks) {
+      free += disk.getUsableSpace();
+    }
+    String where = places.stream().map(Path::toString).collect(Collectors.joining(" and "));
+    return "the copy needs %d MB beside the old data, but only %d MB are free at %s; %s"
+        .formatted(rest / MEGABYTE, free / MEGABYTE, where, wayOut());
+  }
+
+  /** Fails if the copy was ended because of too little space. */
+  public EffectOutcome verdict() {
+    return shortage.<EffectOutcome>map(EffectOutcome::failed).orElse(EffectOutcome.DONE);
+  }
+}

@@ -1,0 +1,98 @@
+package dev.primacy.agent.lifecycle;
+
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.node.LocalEffect.Promote;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.Libc;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.Postmaster;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Promotes a standby that lets nobody in. It happens after a loss of power on all hosts, if a
+ * transaction with many savepoints was running: then no node accepts a connection before one of
+ * them is primary. It also happens if the primary fails while it has locked a system catalog.
+ *
+ * <p>The server keeps the rule that nobody can satisfy until it is primary. So it acknowledges no
+ * commit before the agent has loaded the ordered rule over a connection, and has proven it.
+ */
+public final class ClosedStandbyPromotion {
+
+  private static final Duration INTERVAL = Duration.ofMillis(20);
+  private static final Duration LIMIT = Duration.ofMinutes(30);
+
+  private final LocalInstance instance;
+
+  public ClosedStandbyPromotion(LocalInstance instance) {
+    this.instance = instance;
+  }
+
+  public EffectOutcome run(Promote order, Position end, Deadline deadline)
+      throws SQLException, IOException {
+    Promoting promoting = new Promoting(instance);
+    return promoting
+        .prepare(order.timeline(), end.timeline().number(), isArchiving(deadline))
+        .then(this::promote)
+        .then(() -> promoting.settle(order.timeline()));
+  }
+
+  private boolean isArchiving(Deadline deadline) throws IOException {
+    LocalServerSettings config = instance.config();
+    List<String> command = new ArrayList<>();
+    command.add(config.program("postgres").toString());
+    command.addAll(List.of("-D", config.dataDir().toString(), "-C", "archive_mode"));
+    if (!config.configFileIsInside()) {
+      command.addAll(List.of("-c", "config_file=" + config.configFile()));
+    }
+    List<String> said = new ArrayList<>();
+    var _ = new ProgramRunner(command).inEnglish().onLine(said::add).run(deadline);
+    return !said.equals(List.of("off"));
+  }
+
+  private boolean answers() throws IOException {
+    try {
+      return !instance.state().inRecovery();
+    } catch (SQLException e) {
+      return false; // after a session that timed out, the agent opens none for a second
+    }
+  }
+
+  /** Does what {@code pg_ctl promote} does, until the server accepts connections as a primary. */
+  private EffectOutcome promote() throws SQLException, IOException {
+    ServerLogExcerpt log = ServerLogExcerpt.begin(instance.config());
+    boolean ready =
+        instance
+            .turn()
+            .await(
+                instance.turn().deadline(LIMIT),
+                INTERVAL,
+                () -> {
+                  Optional<Postmaster> running = instance.postmaster();
+                  if (running.isEmpty()) {
+                    return true;
+                  }
+                  if (running.get().acceptsSessions() && !instance.directory().runsAsStandby()) {
+                    return answers();
+                  }
+                  instance.directory().requestPromotion();
+                  running.get().signal(Libc.SIGUSR1);
+                  return false;
+                });
+    if (ready && instance.postmaster().isPresent()) {
+      return EffectOutcome.DONE;
+    }
+    EffectOutcome _ = new Stopping(instance).run(Deadline.in(instance.config().times().effect()));
+    instance.directory().putStandbySignal();
+    return EffectOutcome.failed(
+        "the server did not become ready as a primary: "
+            + log.failedRecovery().orElse("see " + instance.config().serverLog()));
+  }
+}

@@ -1,0 +1,92 @@
+package dev.primacy.agent.lifecycle;
+
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.datadir.ControlData;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.wal.HistoryFiles;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.wal.TwinTimelines;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Removes the history file of a timeline of which this node has no WAL. A promotion writes that
+ * file before its first record, and standbys fetch it before that record. If the promotion ends in
+ * between, PostgreSQL keeps aiming at the dead timeline. It then follows no other primary, and its
+ * own promotion names that timeline as its parent. No WAL is deleted here.
+ */
+public final class InterruptedPromotion {
+
+  private static final Logger LOG = LoggerFactory.getLogger(InterruptedPromotion.class);
+
+  private final LocalInstance instance;
+  private final HistoryFiles history;
+
+  public InterruptedPromotion(LocalInstance instance) {
+    this.instance = instance;
+    this.history = instance.directory().history();
+  }
+
+  /** Forgets this server's own promotion if it wrote no record. The server must be down. */
+  void forgetOwn(Deadline deadline) throws IOException {
+    DataDirectory directory = instance.directory();
+    int newest = history.newestNumber();
+    if (newest <= directory.checkpointTimeline()
+        || Files.exists(new StandbyNote(directory).file())
+        || directory.segments().hasRecordAt(newest, history.forks(newest).getLast().lsn())) {
+      return;
+    }
+    // The record may only be damaged. The control file names a timeline before its first commit.
+    if (ControlData.of(instance.config(), directory, deadline).timeline() < newest) {
+      history.delete(history.file(newest));
+    }
+  }
+
+  /**
+   * Is done if the standby knows no later timeline than that of its final WAL end. Otherwise stops
+   * it, forgets those timelines, and fails.
+   */
+  public EffectOutcome checkBeforePromotion(Timeline ordered, Optional<Position> end, Deadline deadline)
+      throws SQLException, IOException {
+    // A file with the ordered number stays, so that the promotion is refused.
+    List<Path> files =
+        end.isEmpty() || history.exists(ordered.number())
+            ? List.of()
+            : new TwinTimelines(history).unreached(end.get().timeline().number(), Lineage.FIRST);
+    return files.isEmpty() ? EffectOutcome.DONE : forget(files, deadline);
+  }
+
+  /** Stops the server and deletes history files. Only a start makes PostgreSQL forget them. */
+  EffectOutcome forget(List<Path> files, Deadline deadline) throws SQLException, IOException {
+    if (new Stopping(instance).run(deadline) instanceof EffectOutcome.Failed failed) {
+      return failed;
+    }
+    for (Path file : files) {
+      history.delete(file);
+    }
+    return EffectOutcome.failed(
+        "it had the history file of a timeline that may not be the primary's; PostgreSQL starts"
+            + " again without that file, and keeps all its WAL");
+  }
+
+  /** Lets standbys follow through a timeline that ended in its first segment. */
+  void restoreRenamedSegments(Timeline current) {
+    try {
+      instance.directory().segments().restoreRenamed(current.number());
+    } catch (IOException e) {
+      LOG.warn(
+          "cannot copy a .partial WAL segment; a standby on an older timeline may not follow", e);
+    }
+  }
+}

@@ -1,0 +1,87 @@
+package dev.primacy.agent.lifecycle;
+
+import dev.primacy.agent.copy.CopySpace;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.process.BackgroundTask;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the log small that PostgreSQL writes beside the agent's state. The server has the file
+ * open, so its content is copied and then removed. Of the lines that it writes meanwhile, some may
+ * be lost.
+ */
+public final class ServerLogRotation {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ServerLogRotation.class);
+
+  private static final long LARGEST = 64L << 20;
+  private static final Duration PAUSE = Duration.ofSeconds(10);
+  private static final FileAttribute<?> OWNER_ONLY =
+      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+
+  private final Path log;
+  private final long largest;
+  private final BackgroundTask rotations = BackgroundTask.named("server-log");
+
+  public ServerLogRotation(Path log) {
+    this(log, LARGEST);
+  }
+
+  ServerLogRotation(Path log, long largest) {
+    this.log = log;
+    this.largest = largest;
+  }
+
+  /** Creates a missing log for its owner alone, because statements in it may contain passwords. */
+  static void create(Path log) throws IOException {
+    try {
+      Files.createFile(log, OWNER_ONLY);
+    } catch (FileAlreadyExistsException e) {
+      // it continues
+    }
+  }
+
+  /** Begins to move the content to a second file if there is too much. */
+  public void keepOn() {
+    if (log.toFile().length() > largest) {
+      rotations.start(PAUSE, this::rotate);
+    }
+  }
+
+  private void rotate() {
+    try {
+      move();
+    } catch (IOException e) {
+      LOG.warn("cannot shorten {}", log, e);
+    }
+  }
+
+  /** Moves the end of the content to the second file, and deletes everything else. */
+  void move() throws IOException {
+    Path old = log.resolveSibling(log.getFileName() + ".old");
+    Files.deleteIfExists(old);
+    try (FileChannel from = FileChannel.open(log, READ, WRITE)) {
+      long kept = Math.min(from.size(), largest);
+      if (!CopySpace.lacks(DurableFiles.parentOf(log), kept)) {
+        create(old);
+        try (FileChannel to = FileChannel.open(old, WRITE)) {
+          from.position(from.size() - kept);
+          to.transferFrom(from, 0, kept);
+        }
+      }
+      from.truncate(0);
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package dev.primacy.agent.lifecycle;
+
+import dev.primacy.core.id.Address;
+import dev.primacy.monitor.HostNames;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.session.ConnInfo;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.OwnedSettings;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the upstream's IP address in {@code primary_conninfo}, so that the WAL receiver never looks
+ * up a name. A receiver cannot be ended while it waits for a name server, and a failover waits for
+ * its end: 10 s with the resolver's defaults.
+ */
+public final class UpstreamIpAddress {
+  private static final String KEY = "hostaddr";
+  private static final Duration PAUSE = Duration.ofSeconds(1);
+
+  private final LocalInstance instance;
+  private final HostNames names;
+  private @Nullable Deadline due;
+
+  public UpstreamIpAddress(LocalInstance instance, HostNames names) {
+    this.instance = instance;
+    this.names = names;
+  }
+
+  /** Adds the address. If the name has none in time, the receiver has to look it up after all. */
+  ConnInfo addTo(ConnInfo conninfo, Address upstream) {
+    return with(conninfo, upstream, names.current(upstream).or(() -> names.known(upstream)));
+  }
+
+  private static ConnInfo with(ConnInfo conninfo, Address upstream, Optional<Address> ip) {
+    return ip.filter(found -> !found.equals(upstream))
+        .map(found -> conninfo.with(KEY, found.host()))
+        .orElse(conninfo);
+  }
+
+  /**
+   * Follows the name to a new address, but does not interrupt a stream for it. It reads the file,
+   * not the loaded setting, so that it never undoes the first half of a detachment.
+   */
+  public void keepOn() throws IOException, SQLException {
+    if (due != null && !due.hasPassed()) {
+      return;
+    }
+    due = Deadline.in(PAUSE);
+    String text = instance.directory().autoConf().value(OwnedSettings.PRIMARY_CONNINFO).orElse("");
+    Optional<Address> upstream = ConnInfo.upstream(text).flatMap(u -> Address.parse(u.address()));
+    if (upstream.isEmpty()) {
+      return;
+    }
+    ConnInfo written = ConnInfo.parse(text);
+    ConnInfo wanted = with(written, upstream.get(), names.known(upstream.get()));
+    if (!wanted.equals(written) && !instance.state().streaming()) {
+      EffectOutcome _ =
+          new OwnedSettings(instance)
+              .put(
+                  Map.of(OwnedSettings.PRIMARY_CONNINFO, wanted.text()),
+                  Deadline.in(instance.config().times().look()));
+    }
+  }
+}

@@ -1,0 +1,134 @@
+package dev.primacy.agent.rebuild;
+
+import dev.primacy.agent.copy.CopySpace;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.ControlData;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.wal.HistoryFiles.Fork;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.ReplacementPaths;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/**
+ * Saves the WAL that only this node has, before the node's data are replaced. The copy is beside
+ * the data directory, so that operators can examine it. The newest three copies are kept.
+ */
+final class WalQuarantine {
+
+  private static final int KEPT = 3;
+  private static final Pattern NAME = Pattern.compile("\\d+-timeline-\\d+");
+
+  private final LocalServerSettings config;
+  private final long order;
+
+  WalQuarantine(LocalServerSettings config, long order) {
+    this.config = config;
+    this.order = order;
+  }
+
+  /** How a file gets into the quarantine. */
+  enum Way {
+    /** By a hard link, which needs no space. For data that are no longer written to. */
+    SHARE,
+    /** By a copy. For data that are about to be overwritten in place. */
+    COPY
+  }
+
+  /** Saves the WAL that {@code directory} has from {@code parting} on. */
+  EffectOutcome keep(DataDirectory directory, Fork parting, Way way, Deadline deadline)
+      throws IOException {
+    Path all = ReplacementPaths.of(config).quarantine();
+    Path kept = all.resolve(order + "-timeline-" + parting.timeline());
+    if (Files.exists(kept)) {
+      return EffectOutcome.DONE;
+    }
+    long segmentBytes = ControlData.of(config, directory, deadline).segmentBytes();
+    List<Path> files = new ArrayList<>(directory.segments().from(parting, segmentBytes));
+    files.addAll(directory.history().files());
+    Path draft = all.resolve("draft");
+    DurableFiles.deleteTree(draft);
+    Files.createDirectories(
+        draft, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    try {
+      for (Path file : files) {
+        bring(file, draft.resolve(file.getFileName()), way);
+      }
+      DurableFiles.write(draft.resolve("README"), about(parting));
+    } catch (IOException e) {
+      DurableFiles.deleteTree(draft);
+      return EffectOutcome.failed("cannot save the diverged WAL: " + e.getMessage());
+    }
+    DurableFiles.move(draft, kept);
+    forgetOlder(all);
+    return EffectOutcome.DONE;
+  }
+
+  private static void bring(Path file, Path target, Way way) throws IOException {
+    if (way == Way.SHARE && isShared(file, target)) {
+      return;
+    }
+    if (CopySpace.lacks(DurableFiles.parentOf(target), Files.size(file))) {
+      throw new IOException("not enough free space beside the data directory");
+    }
+    try (FileChannel from = FileChannel.open(file, READ);
+        FileChannel to = FileChannel.open(target, CREATE_NEW, WRITE)) {
+      for (long done = 0; done < from.size(); ) {
+        done += from.transferTo(done, from.size() - done, to);
+      }
+      to.force(true);
+    }
+  }
+
+  /** Tries to create a hard link. This fails if {@code pg_wal} is on another file system. */
+  private static boolean isShared(Path file, Path target) {
+    try {
+      Files.createLink(target, file);
+      return true;
+    } catch (IOException | UnsupportedOperationException e) {
+      return false;
+    }
+  }
+
+  private String about(Fork parting) {
+    return """
+    Order %d replaced the data of this node. These files contain the WAL that only this node had,
+    from %s on timeline %s. To read it:
+
+      pg_waldump -p . -t %s -s %s
+    """
+        .formatted(order, parting.lsn(), parting.timeline(), parting.timeline(), parting.lsn());
+  }
+
+  private static void forgetOlder(Path all) throws IOException {
+    List<Path> kept = new ArrayList<>();
+    try (DirectoryStream<Path> entries =
+        Files.newDirectoryStream(
+            all, p -> NAME.matcher(String.valueOf(p.getFileName())).matches())) {
+      entries.forEach(kept::add);
+    }
+    kept.sort(Comparator.comparingLong(WalQuarantine::order));
+    for (Path old : kept.subList(0, Math.max(0, kept.size() - KEPT))) {
+      DurableFiles.deleteTree(old);
+    }
+  }
+
+  private static long order(Path kept) {
+    String name = String.valueOf(kept.getFileName());
+    return Long.parseLong(name.substring(0, name.indexOf('-')));
+  }
+}

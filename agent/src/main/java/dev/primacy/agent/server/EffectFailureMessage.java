@@ -1,0 +1,49 @@
+package dev.primacy.agent.server;
+
+import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.node.LocalEffect.Attach;
+import dev.primacy.core.node.LocalEffect.Checkpoint;
+import dev.primacy.core.node.LocalEffect.Clone;
+import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
+import dev.primacy.core.node.LocalEffect.Detach;
+import dev.primacy.core.node.LocalEffect.LoadRule;
+import dev.primacy.core.node.LocalEffect.Promote;
+import dev.primacy.core.node.LocalEffect.Rewind;
+import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.node.LocalEffect.StopCleanly;
+import dev.primacy.core.node.LocalEffect.WriteMarker;
+
+/** Turns the failure of an effect into a message for operators. */
+final class EffectFailureMessage {
+
+  private EffectFailureMessage() {}
+
+  static String failure(LocalEffect effect, String reason) {
+    return "cannot " + what(effect) + ": " + reason + remedy(reason);
+  }
+
+  private static String remedy(String reason) {
+    return reason.contains("server certificate file") || reason.contains("private key file")
+        ? "; PostgreSQL must be able to read this host's own certificate and key there (a clone"
+            + " brings none); the agent then starts the server"
+        : "";
+  }
+
+  private static String what(LocalEffect effect) {
+    return switch (effect) {
+      case CreateDatabaseCluster _ -> "create the database cluster";
+      case StartDetached _ -> "start PostgreSQL as a standby";
+      case Stop _ -> "stop PostgreSQL";
+      case StopCleanly _ -> "stop PostgreSQL cleanly";
+      case Checkpoint _ -> "run a checkpoint";
+      case Detach _ -> "stop receiving WAL from another node";
+      case Attach order -> "follow " + order.upstream().address();
+      case Promote order -> "promote to timeline " + order.timeline();
+      case LoadRule order -> "load the durability rule '" + order.rule().standbyNames() + "'";
+      case WriteMarker order -> "write the epoch marker of epoch " + order.epoch();
+      case Rewind order -> "rewind the data to match " + order.source();
+      case Clone order -> "clone " + order.source();
+    };
+  }
+}

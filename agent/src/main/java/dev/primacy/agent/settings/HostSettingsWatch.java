@@ -1,0 +1,156 @@
+package dev.primacy.agent.settings;
+
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CONNECTIONS_TAKEN;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_HOST_FILE_REFUSED;
+
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.config.ClientRulesFile;
+import dev.primacy.postgres.config.ConfigurationFiles;
+import dev.primacy.postgres.config.DebianCluster;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.process.Libc;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.config.SettingsReview;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies changes of this host's configuration file to the running server, by reloads and never by
+ * a restart, and collects the findings for operators, such as settings that still differ.
+ */
+public final class HostSettingsWatch {
+
+  private static final Duration INTERVAL = Duration.ofSeconds(5);
+  // By then each process has loaded the changed files.
+  private static final Duration AFTER_RELOAD = Duration.ofMillis(300);
+
+  // PostgreSQL 15 does not know reserved_connections.
+  private static final String TAKEN_CONNECTIONS =
+      """
+      select used, most from (
+        select count(*) as used, current_setting('max_connections')::int as most
+        from pg_stat_activity where backend_type = 'client backend') s
+      where used >= most - current_setting('superuser_reserved_connections')::int
+        - coalesce(current_setting('reserved_connections', true)::int, 0)
+      """;
+
+  private final LocalInstance instance;
+  private final ChangedBack changedBack;
+  private final ClientRulesFile rules = new ClientRulesFile();
+  private SortedMap<String, Long> limits = new TreeMap<>();
+  private List<ServerFinding> reviewed = List.of();
+  private long knownOf;
+  private @Nullable LocalServerSettings loaded;
+  private Deadline next = Deadline.in(Duration.ZERO);
+  private volatile Optional<String> refused = Optional.empty();
+
+  public HostSettingsWatch(LocalInstance instance, ChangedBack changedBack) {
+    this.instance = instance;
+    this.changedBack = changedBack;
+  }
+
+  /**
+   * Remembers that the host's configuration file was refused when it was read again, to report it.
+   * May be called from any thread.
+   *
+   * @param problem the first problem; empty if the file was accepted
+   */
+  public void refuse(Optional<String> problem) {
+    refused = problem;
+  }
+
+  /** Brings the running server up to date from time to time, and reviews it. */
+  public void keep(LocalFacts facts) throws SQLException, IOException {
+    LocalServerSettings wanted = instance.config();
+    if (next.hasPassed() || !wanted.equals(loaded) || knownOf != facts.incarnation()) {
+      next = Deadline.in(INTERVAL);
+      if (load(wanted)) {
+        next = Deadline.in(AFTER_RELOAD);
+      }
+      review(wanted);
+      loaded = wanted;
+      knownOf = facts.incarnation();
+    }
+  }
+
+  private void review(LocalServerSettings wanted) throws SQLException, IOException {
+    SuperuserSession session = instance.session();
+    SettingsReview settings = SettingsReview.read(session, new HostOwnedFiles(wanted));
+    limits = settings.limits();
+    List<ServerFinding> findings = new ArrayList<>(settings.findings());
+    List<ServerFinding> obstacles = ConfigurationFiles.obstacles(wanted);
+    for (ServerFinding obstacle : obstacles) {
+      // Another finding about that setting may advise a restart.
+      findings.removeIf(other -> other.getName().equals(obstacle.getName()));
+    }
+    findings.addAll(obstacles);
+    findings.addAll(rules.errors());
+    findings.addAll(UnreadSlot.review(session, instance.directory().wal()));
+    findings.addAll(takenConnections(session));
+    findings.addAll(DebianCluster.review(wanted.dataDir()));
+    reviewed = findings;
+  }
+
+  /** Finds that PostgreSQL refuses new clients, because others use all of its connections. */
+  private static List<ServerFinding> takenConnections(SuperuserSession session)
+      throws SQLException {
+    return session.query(
+        TAKEN_CONNECTIONS,
+        row ->
+            ServerFinding.newBuilder()
+                .setKind(SERVER_FINDING_KIND_CONNECTIONS_TAKEN)
+                .setName("max_connections")
+                .setValue(row.getString(1))
+                .setOther(row.getString(2))
+                .build());
+  }
+
+  /** Whether the server still is the one that was last reviewed. */
+  private boolean isReviewed(LocalFacts facts) {
+    return knownOf != 0 && knownOf == facts.incarnation();
+  }
+
+  public LocalFacts withLimits(LocalFacts facts) {
+    return isReviewed(facts) ? facts.withLimits(limits) : facts;
+  }
+
+  public List<ServerFinding> findings(LocalFacts facts) {
+    if (!isReviewed(facts)) {
+      return List.of();
+    }
+    List<ServerFinding> findings = new ArrayList<>(reviewed);
+    findings.addAll(changedBack.findings());
+    refused
+        .map(problem ->
+            ServerFinding.newBuilder()
+                .setKind(SERVER_FINDING_KIND_HOST_FILE_REFUSED)
+                .setCause(problem)
+                .build())
+        .ifPresent(findings::add);
+    return findings;
+  }
+
+  /** Writes the host's files, and loads them if one has changed. Returns whether one has. */
+  private boolean load(LocalServerSettings wanted) throws SQLException, IOException {
+    SuperuserSession session = instance.session();
+    HostOwnedFiles files = new HostOwnedFiles(wanted);
+    boolean settings = files.refresh();
+    boolean clients = rules.refresh(session, wanted);
+    boolean changed = settings || clients;
+    if (changed) {
+      instance.postmaster().ifPresent(postmaster -> postmaster.signal(Libc.SIGHUP));
+    }
+    return changed;
+  }
+}

@@ -1,0 +1,91 @@
+package dev.primacy.agent.settings;
+
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.monitor.IncarnationObservations;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.OwnedSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.sql.SQLException;
+import java.util.Map;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/** Notices changes by others to Primacy's own settings of a running server, and reverts them. */
+public final class OwnedSettingsWatch {
+
+  private final LocalInstance instance;
+  private final IncarnationObservations notes;
+  private final ChangedBack changedBack;
+  private @Nullable Checked checked;
+
+  /** The file as it was at the last check, and for which role the settings were right then. */
+  private record Checked(FileTime changed, boolean asStandby) {}
+
+  public OwnedSettingsWatch(
+      LocalInstance instance, IncarnationObservations notes, ChangedBack changedBack) {
+    this.instance = instance;
+    this.notes = notes;
+    this.changedBack = changedBack;
+  }
+
+  /**
+   * Reverts changed settings. A primary's durability rule is not reverted here. Some processes may
+   * already have loaded the changed rule, so its proof is dropped. The agent then loads the ordered
+   * rule again.
+   */
+  public void keep(ObservedServer server) throws SQLException, IOException {
+    // A former primary that somebody has started again still has its durability rule, although
+    // nobody has changed the file.
+    Checked now = new Checked(lastChange(), server instanceof ObservedServer.Standby);
+    if (now.equals(checked)) {
+      return;
+    }
+    AutoConf file = instance.directory().autoConf();
+    SortedMap<String, String> wanted = OwnedSettings.constants(instance.config());
+    wanted.forEach((name, value) ->
+        file.value(name)
+            .filter(byHand -> !byHand.equals(value))
+            .ifPresent(byHand -> changedBack.add(name, value, byHand)));
+    if (now.asStandby()) {
+      wanted.put(OwnedSettings.STANDBY_NAMES, DurabilityRule.SENTINEL);
+    } else if (notes.proven().filter(p -> !says(file, p.rule())).isPresent()) {
+      notes.loading();
+    }
+    if (!wanted.entrySet().stream().allMatch(s -> says(file, s))) {
+      EffectOutcome _ =
+          new OwnedSettings(instance).put(wanted, Deadline.in(instance.config().times().look()));
+    }
+    checked = now; // not the current time: the file may have changed since
+  }
+
+  /**
+   * Ensures that the next start is a start as a standby, even by hand. PostgreSQL removes the
+   * signal file during a promotion. If the promotion was interrupted then, the next start would
+   * continue on the old timeline. The sentinel rule ensures that after a promotion by hand no
+   * commit is acknowledged.
+   */
+  public void keepDown() throws IOException {
+    instance.directory().putStandbySignal();
+    new OwnedSettings(instance).write(Map.of(OwnedSettings.STANDBY_NAMES, DurabilityRule.SENTINEL));
+  }
+
+  private FileTime lastChange() throws IOException {
+    Path file = instance.directory().autoConfFile();
+    return Files.exists(file) ? Files.getLastModifiedTime(file) : FileTime.fromMillis(0);
+  }
+
+  private static boolean says(AutoConf file, DurabilityRule rule) {
+    return says(file, Map.entry(OwnedSettings.STANDBY_NAMES, rule.standbyNames()));
+  }
+
+  private static boolean says(AutoConf file, Map.Entry<String, String> setting) {
+    return file.value(setting.getKey()).filter(setting.getValue()::equals).isPresent();
+  }
+}

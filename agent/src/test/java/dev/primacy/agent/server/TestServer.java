@@ -1,0 +1,232 @@
+package dev.primacy.agent.server;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.core.TestPorts;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.Libc;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.process.RunningProcesses;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** One real server in its own directory, on a free port of the loopback interface. */
+public final class TestServer implements AutoCloseable {
+
+  public static final Duration PATIENCE = Duration.ofSeconds(20);
+
+  public final NodeId node;
+  public final LocalServerSettings config;
+  final AtomicInteger ends = new AtomicInteger();
+  public LocalPostgres local;
+
+  TestServer(Path root, String name, boolean apart) throws IOException {
+    this.node = new NodeId(name);
+    this.config = config(root, name, apart);
+    this.local = new LocalPostgres(config, ends::incrementAndGet, true, _ -> {});
+  }
+
+  private static LocalServerSettings config(Path root, String name, boolean apart)
+      throws IOException {
+    Path files = root.resolve(name).resolve(apart ? "etc" : "data");
+    if (apart) {
+      Files.createDirectories(files);
+    }
+    Path sockets = Files.createDirectories(root.resolve("s"));
+    return new LocalServerSettings(
+        programs(),
+        root.resolve(name).resolve("data"),
+        Optional.empty(),
+        files.resolve("postgresql.conf"),
+        files.resolve("pg_hba.conf"),
+        Files.createDirectories(root.resolve(name).resolve("state")),
+        new Address("127.0.0.1", TestPorts.reserve()),
+        new LocalServerSettings.Admin(sockets, System.getProperty("user.name"), "postgres"),
+        new LocalServerSettings.Login("primacy_replication", password(root, "replication")),
+        Map.of("shared_buffers", "16MB", "max_connections", "40"),
+        LocalServerSettings.DEFAULT_HBA,
+        List.of(
+            new LocalServerSettings.Role(
+                "app", password(root, "app"), "login", Optional.of("app"))),
+        LocalServerSettings.Initdb.DEFAULT,
+        LocalServerSettings.Times.DEFAULT);
+  }
+
+  /** Returns the newest PostgreSQL installation, or the one in {@code PRIMACY_POSTGRES_BIN}. */
+  static Path programs() throws IOException {
+    String named = System.getenv("PRIMACY_POSTGRES_BIN");
+    if (named != null) {
+      return Path.of(named);
+    }
+    try (var versions = Files.list(Path.of("/usr/lib/postgresql"))) {
+      return versions
+          .map(v -> v.resolve("bin"))
+          .filter(bin -> Files.exists(bin.resolve("initdb")))
+          .max(Path::compareTo)
+          .orElseThrow(() -> new IOException("no PostgreSQL is installed"));
+    }
+  }
+
+  private static Path password(Path root, String name) throws IOException {
+    Path file = root.resolve(name + ".password");
+    if (Files.notExists(file)) {
+      DurableFiles.write(file, "pass:" + name + "\n");
+    }
+    return file;
+  }
+
+  public String address() {
+    return "127.0.0.1:" + config.listen().port();
+  }
+
+  /** Performs an effect that must succeed, and prints how long it took. */
+  public void does(LocalEffect effect) {
+    long began = System.nanoTime();
+    boolean done = local.perform(effect);
+    print(effect.getClass().getSimpleName(), began);
+    if (!done) {
+      throw new AssertionError(node + " " + effect + ": " + local.look().trouble());
+    }
+  }
+
+  public void refuses(LocalEffect effect) {
+    if (local.perform(effect)) {
+      throw new AssertionError(node + " did " + effect);
+    }
+  }
+
+  void print(String what, long beganNanos) {
+    System.out.printf("  %-14s %s %7.1f ms%n", what, node, (System.nanoTime() - beganNanos) / 1e6);
+  }
+
+  public ServerDetails details() {
+    LocalFacts _ = local.look();
+    return local.details();
+  }
+
+  public LocalFacts facts() {
+    return local.look();
+  }
+
+  public ObservedServer.Standby standby() {
+    return (ObservedServer.Standby) local.look().server();
+  }
+
+  public ObservedServer.Primary primary() {
+    return (ObservedServer.Primary) local.look().server();
+  }
+
+  public boolean isPrimary() {
+    return local.look().server() instanceof ObservedServer.Primary;
+  }
+
+  public SyncStandbyGrant admission(long number) {
+    return new SyncStandbyGrant(node, number);
+  }
+
+  /** Replaces the agent's access to the server by a new one, which knows only the files. */
+  public void restartAgent() {
+    restartAgent(config);
+  }
+
+  /** Restarts the agent with another configuration of the same server. */
+  public void restartAgent(LocalServerSettings changed) {
+    local.close();
+    local = new LocalPostgres(changed, ends::incrementAndGet, true, _ -> {});
+  }
+
+  public int postmaster() throws IOException {
+    return Postmaster.of(config.dataDir()).orElseThrow().pid();
+  }
+
+  public SuperuserSession session() throws SQLException {
+    return SuperuserSession.open(config, "postgres", PATIENCE);
+  }
+
+  public String sql(String query) throws SQLException {
+    try (SuperuserSession session = session()) {
+      return session.one(query, row -> String.valueOf(row.getString(1)));
+    }
+  }
+
+  public void execute(String... statements) throws SQLException {
+    try (SuperuserSession session = session()) {
+      for (String statement : statements) {
+        session.execute(statement);
+      }
+    }
+  }
+
+  public String log() throws IOException {
+    return Files.readString(config.serverLog(), UTF_8);
+  }
+
+  /** Sets a parameter for the next start, as an operator would. */
+  public void parameter(String name, String value) throws IOException {
+    Files.writeString(
+        config.configFile(), name + " = '" + value + "'\n", StandardOpenOption.APPEND);
+  }
+
+  /** Stops the server as an operator would: sessions end, and a shutdown checkpoint is written. */
+  public void stopCleanly() throws IOException, SQLException {
+    Postmaster running = Postmaster.of(config.dataDir()).orElseThrow();
+    running.signal(Libc.SIGINT);
+    if (!Deadline.in(PATIENCE).await(Duration.ofMillis(5), () -> !running.lives())) {
+      throw new AssertionError(node + " does not stop");
+    }
+  }
+
+  /** Restarts the server as an operator would, without its agent. */
+  public void restartByHand() throws IOException, SQLException {
+    String program = config.program("pg_ctl").toString();
+    String data = config.dataDir().toString();
+    List<String> restart = List.of(program, "restart", "-D", data, "-m", "fast", "-l", "/dev/null");
+    EffectOutcome outcome = EffectOutcome.of(new ProgramRunner(restart).run(Deadline.in(PATIENCE)));
+    if (!(outcome instanceof EffectOutcome.Done)) {
+      throw new AssertionError(node + " does not restart: " + outcome);
+    }
+  }
+
+  /** Kills all processes, the postmaster first, so that it cannot react. */
+  public void kill() throws IOException {
+    signalAll(Libc.SIGSTOP);
+    signalAll(Libc.SIGKILL);
+  }
+
+  /** Sends a signal to all processes. Does nothing if the server is not running. */
+  public void signalAll(int signal) throws IOException {
+    Optional<Postmaster> running = Postmaster.of(config.dataDir()).filter(Postmaster::lives);
+    if (running.isPresent()) {
+      // Listed first, because the children of a dead postmaster can no longer be found.
+      List<RunningProcesses.Seen> children = running.get().children();
+      running.get().signal(signal);
+      children.forEach(child -> Libc.kill(child.pid(), signal));
+    }
+  }
+
+  @Override
+  public void close() {
+    local.perform(new LocalEffect.Stop());
+    local.close();
+  }
+}

@@ -1,0 +1,142 @@
+package dev.primacy.agent.settings;
+
+import dev.primacy.agent.server.TestCluster;
+import dev.primacy.agent.server.OrdinaryUser;
+import dev.primacy.agent.server.TestServer;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.node.LocalEffect.LoadRule;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Tests changes by operators to the settings that Primacy's guarantees depend on. */
+@ExtendWith(OrdinaryUser.class)
+class OwnedSettingsWatchIT {
+
+  private static final List<String> CONSTANTS =
+      List.of("synchronous_commit", "fsync", "full_page_writes");
+
+  private static final String LOADED_AT = "select pg_conf_load_time()";
+
+  private TestCluster cluster;
+  private TestServer primary;
+
+  @BeforeEach
+  void begin() throws Exception {
+    cluster = new TestCluster();
+    primary = cluster.primary("a");
+  }
+
+  @AfterEach
+  void end() throws IOException {
+    cluster.close();
+  }
+
+  @Test
+  void alterSystemNeverTurnsOffWhatThePromisesRestOn() throws Exception {
+    for (String setting : CONSTANTS) {
+      change(primary, setting, "off");
+      assertThat(primary.sql("select setting from pg_file_settings where name = '" + setting + "'"))
+          .isEqualTo("off");
+    }
+    try (SuperuserSession other = primary.session()) {
+      other.execute("reset synchronous_commit");
+      for (String setting : CONSTANTS) {
+        String inEffect = other.one("show " + setting, row -> row.getString(1));
+        assertThat(inEffect).as(setting).isNotEqualTo("off");
+      }
+    }
+    assertThat(primary.isPrimary()).isTrue();
+    for (String setting : CONSTANTS) {
+      assertThat(primary.config.directory().autoConf().value(setting)).hasValue("on");
+    }
+  }
+
+  /** These settings override the command line, so Primacy can only report them. */
+  @Test
+  void rolesAndDatabasesWhoseCommitsWaitForNoStandbyAreTold() throws Exception {
+    TestServer standby = cluster.standby("b", primary, 11);
+    primary.does(new LoadRule(4, DurabilityRule.any(1, List.of(standby.admission(11)))));
+    assertThat(primary.details().getSynchronousCommitResets()).isEmpty();
+    execute("create role billing");
+    execute("alter role billing set synchronous_commit = local");
+    execute("alter database postgres set synchronous_commit = off");
+    assertThat(primary.details().getSynchronousCommitResets())
+        .contains("alter role billing reset synchronous_commit")
+        .contains("alter database postgres reset synchronous_commit");
+    execute("alter role billing set synchronous_commit = on");
+    execute("alter database postgres reset synchronous_commit");
+    assertThat(primary.details().getSynchronousCommitResets()).isEmpty();
+  }
+
+  @Test
+  void aRuleThatSomebodyReplacedIsProvenAnew() throws Exception {
+    TestServer standby = cluster.standby("b", primary, 11);
+    LoadRule rule = new LoadRule(4, DurabilityRule.any(1, List.of(standby.admission(11))));
+    primary.does(rule);
+    assertThat(primary.primary().loaded()).isPresent();
+    change(primary, OwnedSettings.STANDBY_NAMES, "");
+    TestCluster.await().until(() -> primary.primary().loaded().isEmpty());
+    primary.does(rule);
+    assertThat(primary.primary().loaded()).isPresent();
+    assertThat(primary.sql("show synchronous_standby_names")).isEqualTo(rule.rule().standbyNames());
+  }
+
+  @Test
+  void aStandbyStaysOneThatAcknowledgesNothingIfItIsPromotedByHand() throws Exception {
+    TestServer standby = cluster.standby("b", primary, 11);
+    change(standby, OwnedSettings.STANDBY_NAMES, "");
+    assertThat(standby.standby().isDetached()).isFalse();
+    TestCluster.await()
+        .until(() -> standby.sql("show synchronous_standby_names").equals(DurabilityRule.SENTINEL));
+  }
+
+  /** Its agent need not notice that it was down. */
+  @Test
+  void aPrimaryThatSomebodyRestartedAcknowledgesNothingIfItIsPromotedByHand() throws Exception {
+    TestServer standby = cluster.standby("b", primary, 11);
+    primary.does(new LoadRule(4, DurabilityRule.any(1, List.of(standby.admission(11)))));
+    assertThat(primary.primary().loaded()).isPresent();
+    assertThat(primary.config.directory().startsAsStandby()).isTrue();
+    primary.restartByHand();
+    TestCluster.await()
+        .until(() -> {
+          ObservedServer _ = primary.facts().server();
+          return primary.sql("show synchronous_standby_names").equals(DurabilityRule.SENTINEL);
+        });
+  }
+
+  /** PostgreSQL refuses every statement of a serializable transaction on a standby. */
+  @Test
+  void aStandbyAnswersItsAgentWhateverTransactionsAreByDefault() throws Exception {
+    TestServer standby = cluster.standby("b", primary, 11);
+    execute("alter role all set default_transaction_isolation = 'serializable'");
+    TestCluster.await()
+        .until(() -> standby.sql("select count(*) from pg_db_role_setting").equals("1"));
+    assertThat(standby.sql("show transaction_isolation")).isEqualTo("read committed");
+  }
+
+  private void execute(String statement) throws SQLException {
+    try (SuperuserSession session = primary.session()) {
+      session.execute(statement);
+    }
+  }
+
+  private static void change(TestServer server, String setting, String value) throws SQLException {
+    String before = server.sql(LOADED_AT);
+    try (SuperuserSession session = server.session()) {
+      session.execute("alter system set %s = '%s'".formatted(setting, value));
+      session.execute("select pg_reload_conf()");
+    }
+    TestCluster.await().until(() -> !server.sql(LOADED_AT).equals(before));
+  }
+}

@@ -1,0 +1,174 @@
+package dev.primacy.cli.cluster;
+
+import dev.primacy.cli.command.FormattedCommand;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.Consent;
+import dev.primacy.api.v1.FailoverFinding;
+import dev.primacy.api.v1.FailoverRequest;
+import dev.primacy.api.v1.FailoverResponse;
+import dev.primacy.api.v1.Fencing;
+import dev.primacy.api.v1.OperationRecord;
+import dev.primacy.api.v1.Outcome;
+import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
+import dev.primacy.cli.output.ForcedFailoverText;
+import dev.primacy.core.candidate.OperatorStatement;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.operatorclient.ManagerClient;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The {@code failover} command: forces a failover when there is no automatic one. */
+@Command(
+    name = "failover",
+    description = {
+      "Makes a node primary when there is no automatic failover.",
+      "If the managers cannot prove that this is safe, they tell you what to confirm:"
+          + " --accept-data-loss, --primary-is-down, or both. They record it with your name.",
+      "To replace a healthy primary, use `primacy switchover`."
+    })
+public final class FailoverCommand extends FormattedCommand {
+
+  @Mixin private final ClusterParameter cluster = new ClusterParameter();
+
+  @Option(names = "--to", required = true, paramLabel = "NODE", description = "The new primary.")
+  private String to = "";
+
+  @Option(
+      names = "--accept-data-loss",
+      paramLabel = "BYTES",
+      description = "Accept that so many bytes of the old primary's known WAL are lost.")
+  private @Nullable Long acceptedBytes;
+
+  @Option(
+      names = "--primary-is-down",
+      description = {
+        "Confirm that the old primary's server is stopped or its host is off, and that it stays so"
+            + " until it can reach the managers.",
+        "If this is wrong, there will be two primaries."
+      })
+  private boolean primaryIsDown;
+
+  @Option(
+      names = "--dry-run",
+      description = "Only show what would be lost and what you must confirm.")
+  private boolean dryRun;
+
+  @Option(
+      names = "--yes",
+      description = "Do not ask. This confirms neither a data loss nor that the primary is down.")
+  private boolean yes;
+
+  @Option(
+      names = "--wait",
+      paramLabel = "SECONDS",
+      defaultValue = "120",
+      description =
+          "How long to wait for the result. The failover continues anyway. Default:"
+              + " ${DEFAULT-VALUE}.")
+  private int wait;
+
+  FailoverCommand(CommandContext shell) {
+    super(shell);
+  }
+
+  @Override
+  public void checkArguments() {
+    if (acceptedBytes != null && acceptedBytes < 0) {
+      throw new CommandFailure(Exit.USAGE, "--accept-data-loss must be 0 or more bytes");
+    }
+  }
+
+  @Override
+  public void run(ManagerClient managers) {
+    String name = cluster.nameFrom(managers);
+    FailoverResponse plan = order(managers, name, true);
+    if (plan.getFrom().equals(plan.getTo()) && plan.getFindingsCount() == 0) {
+      shell.out().println(plan.getTo() + " is already primary; nothing was done");
+      return;
+    }
+    boolean ready = isPossible(plan) && isStated(plan);
+    if (dryRun || !ready) {
+      print(plan, () -> ForcedFailoverText.of(name, plan));
+    }
+    if (!ready) {
+      throw new CommandFailure(Exit.FAILED, refusal(name, plan));
+    }
+    if (!dryRun) {
+      carryOut(managers, name, plan);
+    }
+  }
+
+  private FailoverResponse order(ManagerClient managers, String name, boolean only) {
+    FailoverRequest.Builder request =
+        FailoverRequest.newBuilder()
+            .setCluster(name)
+            .setTo(to)
+            .setDryRun(only)
+            .setRequestedBy(System.getProperty("user.name", "unknown"))
+            .setPrimaryIsDown(primaryIsDown);
+    if (acceptedBytes != null) {
+      request.setAcceptDataLoss(acceptedBytes);
+    }
+    return only
+        ? managers.operator(operator -> operator.failover(request.build()))
+        : managers.order(operator -> operator.failover(request.build()));
+  }
+
+  private static boolean isPossible(FailoverResponse plan) {
+    return plan.getFencing() != Fencing.FENCING_SEEN_ALIVE
+        && plan.getFindingsList().stream().allMatch(FailoverFinding::getPassed);
+  }
+
+  private boolean isStated(FailoverResponse plan) {
+    return new OperatorStatement(primaryIsDown, Optional.ofNullable(acceptedBytes))
+        .suffice(
+            plan.getFencing() == Fencing.FENCING_PROVABLE,
+            plan.getGapsCount() == 0,
+            plan.hasLacksBytes() ? Optional.of(plan.getLacksBytes()) : Optional.empty());
+  }
+
+  /** Returns the reason for a refusal, with the complete command that would be accepted. */
+  private static String refusal(String name, FailoverResponse plan) {
+    if (!isPossible(plan)) {
+      return "%s cannot become primary now; nothing was done".formatted(plan.getTo());
+    }
+    StringBuilder command = new StringBuilder("primacy failover " + name + " --to " + plan.getTo());
+    if (plan.getGapsCount() > 0) {
+      command
+          .append(" --accept-data-loss ")
+          .append(plan.hasLacksBytes() ? "" + plan.getLacksBytes() : "BYTES");
+    }
+    if (plan.getFencing() == Fencing.FENCING_NEEDS_STATEMENT) {
+      command.append(" --primary-is-down");
+    }
+    return "nothing was done. If you are sure and accept the risk, type: " + command;
+  }
+
+  private void carryOut(ManagerClient managers, String name, FailoverResponse plan) {
+    Consent.ask(
+        shell, yes, "Make %s primary instead of %s?".formatted(plan.getTo(), plan.getFrom()));
+    FailoverResponse ordered = order(managers, name, false);
+    if (ordered.getOperation() == 0) {
+      print(ordered, () -> ForcedFailoverText.of(name, ordered));
+      throw new CommandFailure(
+          Exit.FAILED,
+          "the cluster's state has changed since the check: " + refusal(name, ordered));
+    }
+    shell.say(
+        "operation %d has started: failover %s -> %s"
+            .formatted(ordered.getOperation(), ordered.getFrom(), ordered.getTo()));
+    OperationRecord ended =
+        new OrderedOperation(managers, name, ordered.getOperation()).outcome(wait);
+    print(ended, () -> List.of(ForcedFailoverText.outcome(ended)));
+    if (ended.getOutcome() != Outcome.OUTCOME_CONFIRMED
+        || !ended.getChoice().getCandidate().equals(ordered.getTo())) {
+      throw new CommandFailure(
+          Exit.FAILED, "%s did not become primary; to see why: primacy explain".formatted(to));
+    }
+  }
+}

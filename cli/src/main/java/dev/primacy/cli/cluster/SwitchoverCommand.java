@@ -1,0 +1,167 @@
+package dev.primacy.cli.cluster;
+
+import dev.primacy.cli.command.FormattedCommand;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.Consent;
+import dev.primacy.api.v1.OperationRecord;
+import dev.primacy.api.v1.Outcome;
+import dev.primacy.api.v1.SwitchoverFinding;
+import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
+import dev.primacy.cli.output.OperationProblemText;
+import dev.primacy.cli.output.WriteGapText;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.operatorclient.ManagerClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The {@code switchover} command: replaces a healthy primary by one of its standbys. */
+@Command(
+    name = "switchover",
+    description = {
+      "Makes a standby the new primary. Writes pause for a moment, and no commit is lost.",
+      "If a step takes too long, the old primary stays primary."
+    })
+public final class SwitchoverCommand extends FormattedCommand {
+
+  private static final int SECONDS_FOR_OBSTACLES = 60;
+
+  @Mixin private final ClusterParameter cluster = new ClusterParameter();
+
+  @Option(
+      names = "--to",
+      paramLabel = "NODE",
+      description = "The new primary. Default: the best standby that is ready.")
+  private String to = "";
+
+  @Option(
+      names = "--dry-run",
+      description = "Only show what prevents the switchover, and what it would cost.")
+  private boolean dryRun;
+
+  @Option(names = "--yes", description = "Do not ask for confirmation.")
+  private boolean yes;
+
+  @Option(
+      names = "--wait",
+      paramLabel = "SECONDS",
+      defaultValue = "120",
+      description =
+          "How long to wait until the target is ready (at most 60 s), and then for the result."
+              + " A switchover that has begun continues anyway. Default:"
+              + " ${DEFAULT-VALUE}.")
+  private int wait;
+
+  SwitchoverCommand(CommandContext shell) {
+    super(shell);
+  }
+
+  @Override
+  public void run(ManagerClient managers) {
+    String name = cluster.nameFrom(managers);
+    SwitchoverResponse plan = new SwitchoverRequests(managers, name, "", to).dryRun();
+    if (plan.getFrom().equals(plan.getTo())) {
+      shell.out().println(plan.getTo() + " is already primary; nothing was done");
+      return;
+    }
+    boolean clear = plan.getFindingsList().stream().allMatch(SwitchoverFinding::getPassed);
+    if (dryRun || !(clear || SwitchoverRequests.isWorthWaiting(plan))) {
+      print(plan, () -> findings(plan));
+      if (!clear) {
+        throw refusal(plan);
+      }
+      shell.say(
+          "a switchover would move the primary from %s to %s; nothing was changed"
+              .formatted(plan.getFrom(), plan.getTo()));
+      return;
+    }
+    plan.getWarningsList().forEach(w -> shell.say("warning: " + w.getFound()));
+    Consent.ask(
+        shell,
+        yes,
+        "Move the primary from %s to %s? Writes pause for %s, and open transactions are"
+                .formatted(
+                    plan.getFrom(),
+                    plan.getTo(),
+                    plan.hasWriteGap() ? WriteGapText.time(plan.getWriteGap()) : "an unknown time")
+            + " cancelled.");
+    int seconds = Math.min(wait, SECONDS_FOR_OBSTACLES);
+    SwitchoverRequests.obstacles(plan)
+        .forEach(f -> shell.say("waiting for up to %d s: %s".formatted(seconds, f.getFound())));
+    report(
+        managers,
+        name,
+        new SwitchoverRequests(managers, name, plan.getFrom(), to)
+            .order(Duration.ofSeconds(seconds)));
+  }
+
+  private static CommandFailure refusal(SwitchoverResponse answer) {
+    return new CommandFailure(
+        Exit.FAILED,
+        answer.getFrom().equals(answer.getTo())
+            ? "%s has become primary meanwhile; nothing was done; to see why: primacy explain"
+                .formatted(answer.getFrom())
+            : "%s cannot replace %s as primary now; nothing was done"
+                .formatted(answer.getTo(), answer.getFrom()));
+  }
+
+  private void report(ManagerClient managers, String name, SwitchoverResponse ordered) {
+    if (ordered.getOperation() == 0) {
+      print(ordered, () -> findings(ordered));
+      throw refusal(ordered);
+    }
+    shell.say(
+        "operation %d has started: switchover %s -> %s"
+            .formatted(ordered.getOperation(), ordered.getFrom(), ordered.getTo()));
+    OperationRecord ended =
+        new OrderedOperation(managers, name, ordered.getOperation()).outcome(wait);
+    print(ended, () -> List.of(sentence(ended)));
+    if (ended.getOutcome() != Outcome.OUTCOME_CONFIRMED) {
+      throw new CommandFailure(Exit.FAILED, "the switchover failed; to see why: primacy explain");
+    }
+  }
+
+  private static String sentence(OperationRecord ended) {
+    String move = "%s -> %s".formatted(ended.getPlanned().getFrom(), ended.getPlanned().getTo());
+    return switch (ended.getOutcome()) {
+      case OUTCOME_CONFIRMED ->
+          "%s: done in %d ms, epoch %d"
+              .formatted(
+                  move,
+                  ended.getPhaseTimesCount() == 0
+                      ? 0
+                      : ended.getPhaseTimesList().getLast().getMillis(),
+                  ended.getEpoch());
+      case OUTCOME_ABORTED -> "%s: aborted: %s".formatted(move, OperationProblemText.of(ended));
+      case OUTCOME_SUPERSEDED -> "%s: interrupted by a failover".formatted(move);
+      case OUTCOME_UNDER_WAY, OUTCOME_UNSPECIFIED, UNRECOGNIZED -> move;
+    };
+  }
+
+  private static List<String> findings(SwitchoverResponse plan) {
+    return Stream.concat(
+            plan.getFindingsList().stream()
+                .map(f -> "%s  %s".formatted(f.getPassed() ? "ok" : "NO", f.getFound())),
+            Stream.concat(
+                writeGap(plan), plan.getWarningsList().stream().map(w -> "!!  " + w.getFound())))
+        .toList();
+  }
+
+  private static Stream<String> writeGap(SwitchoverResponse plan) {
+    return Stream.of(plan.getWriteGap())
+        .filter(_ -> plan.hasWriteGap())
+        .map(gap ->
+            "%s  writes would pause for %s%s"
+                .formatted(
+                    WriteGapText.isShort(gap) ? "ok" : "!!",
+                    WriteGapText.time(gap),
+                    gap.getSlowest().isEmpty()
+                        ? ""
+                        : ", until %s has caught up".formatted(gap.getSlowest())));
+  }
+}

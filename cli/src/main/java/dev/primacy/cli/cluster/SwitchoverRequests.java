@@ -1,0 +1,84 @@
+package dev.primacy.cli.cluster;
+
+import dev.primacy.cli.command.Polling;
+import dev.primacy.api.v1.SwitchoverCheck;
+import dev.primacy.api.v1.SwitchoverFinding;
+import dev.primacy.api.v1.SwitchoverRequest;
+import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.operatorclient.ManagerClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Requests a switchover, and waits while its obstacles may end by themselves. Soon after another
+ * switchover, or on slow hosts, a standby often needs some seconds to stream and to catch up.
+ */
+final class SwitchoverRequests {
+
+  private static final Duration PAUSE = Duration.ofMillis(250);
+  private static final Set<SwitchoverCheck> NEED_AN_OPERATOR =
+      Set.of(
+          SwitchoverCheck.SWITCHOVER_CHECK_NOTHING_ELSE_UNDER_WAY,
+          SwitchoverCheck.SWITCHOVER_CHECK_TARGET_KNOWN,
+          SwitchoverCheck.SWITCHOVER_CHECK_TARGET_MAY_BE_PRIMARY);
+
+  private final ManagerClient managers;
+  private final SwitchoverRequest request;
+  private SwitchoverResponse last = SwitchoverResponse.getDefaultInstance();
+  private Optional<CommandFailure> unanswered = Optional.empty();
+
+  /**
+   * @param from the primary to move. Because the request names it, a repetition moves no other one
+   * @param to the target; empty for the best standby
+   */
+  SwitchoverRequests(ManagerClient managers, String cluster, String from, String to) {
+    this.managers = managers;
+    this.request =
+        SwitchoverRequest.newBuilder()
+            .setCluster(cluster)
+            .setFrom(from)
+            .setTo(to)
+            .setRequestedBy(System.getProperty("user.name", "unknown"))
+            .build();
+  }
+
+  static List<SwitchoverFinding> obstacles(SwitchoverResponse answer) {
+    return answer.getFindingsList().stream().filter(f -> !f.getPassed()).toList();
+  }
+
+  static boolean isWorthWaiting(SwitchoverResponse answer) {
+    List<SwitchoverFinding> obstacles = obstacles(answer);
+    return !obstacles.isEmpty()
+        && obstacles.stream().noneMatch(f -> NEED_AN_OPERATOR.contains(f.getCheck()));
+  }
+
+  SwitchoverResponse dryRun() {
+    return managers.operator(o -> o.switchover(request.toBuilder().setDryRun(true).build()));
+  }
+
+  /** Returns the last answer. Its operation is 0 if no switchover was begun within the limit. */
+  SwitchoverResponse order(Duration limit) {
+    var _ = new Polling(limit, PAUSE).until(() -> orderOnce().filter(a -> !isWorthWaiting(a)));
+    if (last.getOperation() == 0 && unanswered.isPresent()) {
+      throw unanswered.get(); // that request may have begun one
+    }
+    return last;
+  }
+
+  private Optional<SwitchoverResponse> orderOnce() {
+    try {
+      last = managers.order(o -> o.switchover(request));
+      return Optional.of(last);
+    } catch (CommandFailure e) {
+      if (e.exit() != Exit.STILL_RUNNING) {
+        throw unanswered.orElse(e);
+      }
+      unanswered = Optional.of(e);
+      return Optional.empty();
+    }
+  }
+}

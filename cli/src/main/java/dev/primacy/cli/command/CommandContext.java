@@ -1,0 +1,62 @@
+package dev.primacy.cli.command;
+
+import java.io.Console;
+import java.io.PrintStream;
+import java.nio.charset.Charset;
+import java.util.Collections;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The environment of a command: its output streams, its environment variables, and what the
+ * terminal can display.
+ *
+ * @param out standard output, for results only
+ * @param err standard error, for progress, warnings and errors
+ * @param isTerminal whether {@code out} is a terminal
+ * @param hasColours whether {@code out} can display colours
+ * @param hasUnicode whether {@code out} can display more than ASCII
+ */
+public record CommandContext(
+    PrintStream out,
+    PrintStream err,
+    Map<String, String> environment,
+    boolean isTerminal,
+    boolean hasColours,
+    boolean hasUnicode) {
+
+  public CommandContext {
+    environment = Collections.unmodifiableMap(new TreeMap<>(environment));
+  }
+
+  @SuppressWarnings("SystemConsoleNull") // in JDK 25, it is null again without a terminal
+  public static CommandContext ofProcess() {
+    Console console = System.console();
+    boolean terminal = console != null && console.isTerminal();
+    return of(System.out, System.err, System.getenv(), terminal);
+  }
+
+  public static CommandContext of(
+      PrintStream out, PrintStream err, Map<String, String> environment, boolean isTerminal) {
+    String term = environment.getOrDefault("TERM", "dumb");
+    // https://no-color.org: any value except the empty one disables colours.
+    boolean colourless = !environment.getOrDefault("NO_COLOR", "").isEmpty();
+    return new CommandContext(
+        out,
+        err,
+        environment,
+        isTerminal && !term.equals("dumb"),
+        isTerminal && !term.equals("dumb") && !colourless,
+        canEncode(out.charset()));
+  }
+
+  private static boolean canEncode(Charset charset) {
+    return charset.canEncode() && charset.newEncoder().canEncode('─');
+  }
+
+  /** Prints a message to standard error, apart from the results. */
+  public void say(String sentence) {
+    err.println("primacy: " + sentence);
+    err.flush();
+  }
+}

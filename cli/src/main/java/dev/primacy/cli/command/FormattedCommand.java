@@ -1,0 +1,29 @@
+package dev.primacy.cli.command;
+
+import com.google.protobuf.Message;
+import dev.primacy.cli.output.Format;
+import java.util.List;
+import java.util.function.Supplier;
+import picocli.CommandLine.Option;
+
+/** A command that prints the managers' answer in the format that {@code --output} names. */
+public abstract class FormattedCommand extends RemoteCommand {
+
+  @Option(
+      names = {"-o", "--output"},
+      paramLabel = "FORMAT",
+      defaultValue = "table",
+      description =
+          "table for people; json or yaml (the API's messages) for scripts. Default:"
+              + " ${DEFAULT-VALUE}.")
+  public Format format = Format.TABLE;
+
+  public FormattedCommand(CommandContext shell) {
+    super(shell);
+  }
+
+  /** Prints the lines for people, or the answer itself for scripts. */
+  public final void print(Message answer, Supplier<List<String>> lines) {
+    shell.out().println(format.text(answer, lines));
+  }
+}

@@ -1,0 +1,75 @@
+package dev.primacy.cli.daemon;
+
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.agent.AgentSettings;
+import dev.primacy.cli.config.ConfigurationProblem;
+import dev.primacy.cli.config.HostConfiguration;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** The {@code agent} command: runs the agents of this host until SIGTERM. */
+@Command(
+    name = "agent",
+    mixinStandardHelpOptions = true,
+    description = {
+      "Runs the agents of this host in the foreground. They log to standard error.",
+      "SIGTERM stops the agents; PostgreSQL continues to run. But if systemd shuts the host down,",
+      "another node becomes primary first, and PostgreSQL stops.",
+      "SIGHUP makes them read the file again, and apply changed parameters and client rules."
+    })
+public final class AgentCommand implements Runnable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(AgentCommand.class);
+
+  @Mixin private final ConfigOption config = new ConfigOption();
+
+  private final CommandContext shell;
+
+  AgentCommand(CommandContext shell) {
+    this.shell = shell;
+  }
+
+  @Override
+  public void run() {
+    List<AgentSettings> all =
+        DaemonCommand.settings(HostConfiguration.agents(config.file(), shell.environment()), shell);
+    DaemonCommand.run(() -> run(all));
+  }
+
+  private String run(List<AgentSettings> all) throws IOException {
+    List<RunningAgent> agents = new ArrayList<>();
+    SystemdNotifier systemd = SystemdNotifier.ofProcess(all.size());
+    for (AgentSettings settings : all) {
+      RunningAgent agent = RunningAgent.start(settings, systemd.loop(agents.size()));
+      agents.add(agent);
+      DaemonCommand.closeOnSignal(agent::stop);
+    }
+    ReloadSignal.onSignal(() -> reload(agents));
+    // If one agent ends, the process ends, so that its service manager restarts all of them.
+    return "the agent ended: "
+        + CompletableFuture.anyOf(
+                agents.stream().map(RunningAgent::ended).toArray(CompletableFuture[]::new))
+            .join();
+  }
+
+  /** Reads the file again. With any mistake in it, nothing changes. */
+  private void reload(List<RunningAgent> agents) {
+    switch (HostConfiguration.agents(config.file(), shell.environment())) {
+      case HostConfiguration.Result.Good<List<AgentSettings>>(List<AgentSettings> all) ->
+          agents.forEach(agent -> agent.reconfigure(all));
+      case HostConfiguration.Result.Bad<List<AgentSettings>>(
+              List<ConfigurationProblem> problems) -> {
+        problems.forEach(problem -> LOG.warn("{}", problem));
+        LOG.warn("{} has mistakes (see above), so the agents keep their settings", config.file());
+        String problem = "nothing of it applies, because of a mistake: " + problems.getFirst();
+        agents.forEach(agent -> agent.refuseConfiguration(problem));
+      }
+    }
+  }
+}

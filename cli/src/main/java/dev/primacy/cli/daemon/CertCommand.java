@@ -1,0 +1,171 @@
+package dev.primacy.cli.daemon;
+
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.certificates.PrivateCa;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.tls.CertificateHolder;
+import dev.primacy.tls.CertificateRole;
+import dev.primacy.tls.TlsFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The {@code cert} command: makes certificates for those who have no PKI of their own. */
+@Command(
+    name = "cert",
+    mixinStandardHelpOptions = true,
+    synopsisSubcommandLabel = "COMMAND",
+    description = "Makes the certificates of managers, agents, operators and applications.",
+    subcommands = {CertCommand.CreateCa.class, CertCommand.Issue.class})
+public final class CertCommand implements Runnable {
+
+  @Override
+  public void run() {
+    throw new CommandFailure(
+        Exit.USAGE, "a command is missing; to create a CA: primacy cert create-ca");
+  }
+
+  /** The directory of the CA. */
+  static final class DirectoryOption {
+    @Option(
+        names = "--dir",
+        paramLabel = "DIR",
+        defaultValue = "primacy-tls",
+        description =
+            "The directory of the CA, outside the hosts of the cluster. Default: ${DEFAULT-VALUE}.")
+    private Path directory = Path.of("primacy-tls");
+  }
+
+  /** Creates a private CA. */
+  @Command(
+      name = "create-ca",
+      mixinStandardHelpOptions = true,
+      description = {
+        "Creates a private CA: its key in ca.pem, and its certificate in roots.pem.",
+        "If roots.pem exists, the new CA is added to it, so that both are trusted."
+      })
+  static final class CreateCa implements Runnable {
+
+    @Mixin private DirectoryOption where = new DirectoryOption();
+
+    private final CommandContext shell;
+
+    CreateCa(CommandContext shell) {
+      this.shell = shell;
+    }
+
+    @Override
+    public void run() {
+      try {
+        PrivateCa.create(where.directory);
+      } catch (IOException e) {
+        throw new CommandFailure(Exit.FAILED, String.valueOf(e.getMessage()));
+      }
+      shell
+          .out()
+          .printf(
+              "created a CA in %s%n"
+                  + "Keep %s secret: with this file, an attacker can give orders to your clusters.%n",
+              where.directory, where.directory.resolve(PrivateCa.FILE));
+    }
+  }
+
+  /** Issues one certificate. */
+  @Command(
+      name = "issue",
+      mixinStandardHelpOptions = true,
+      description = {
+        "Issues a certificate, or renews it. The file contains the private key, too.",
+        "Running processes use a new file from their next connection on."
+      })
+  static final class Issue implements Runnable {
+
+    @Mixin private DirectoryOption where = new DirectoryOption();
+
+    @Parameters(
+        index = "0",
+        paramLabel = "ROLE",
+        description = "manager, agent, operator or client (an application or a monitoring system).")
+    private String role = "";
+
+    @Parameters(
+        index = "1",
+        paramLabel = "NAME",
+        description =
+            "The id of a manager, CLUSTER/NODE of an agent, or any name of an operator or client.")
+    private String name = "";
+
+    @Option(
+        names = "--host",
+        paramLabel = "HOST",
+        split = ",",
+        description =
+            "DNS names and IP addresses of the host, for programs that check them, such as curl and"
+                + " Prometheus. Primacy needs none.")
+    private List<String> hosts = List.of();
+
+    @Option(
+        names = "--days",
+        paramLabel = "N",
+        defaultValue = "365",
+        description = "How long the certificate is valid. Default: ${DEFAULT-VALUE}.")
+    private int days;
+
+    private final CommandContext shell;
+
+    Issue(CommandContext shell) {
+      this.shell = shell;
+    }
+
+    @Override
+    public void run() {
+      CertificateHolder holder = holder();
+      if (days < 1) {
+        throw new CommandFailure(Exit.USAGE, "--days must be 1 or more");
+      }
+      try {
+        Path file = PrivateCa.open(where.directory).issue(holder, hosts, days);
+        shell
+            .out()
+            .printf(
+                "issued %s%nCopy it and %s to %s.%n", file, TlsFiles.ROOTS, destination(holder));
+      } catch (IOException e) {
+        throw new CommandFailure(Exit.FAILED, String.valueOf(e.getMessage()));
+      }
+    }
+
+    private static String destination(CertificateHolder holder) {
+      return switch (holder.role()) {
+        case MANAGER, AGENT -> "its host, to the directory that `tls` names in primacy.yaml";
+        case OPERATOR -> "a directory of your own, and set PRIMACY_CERTIFICATES to this directory";
+        case CLIENT -> "the host of the application";
+      };
+    }
+
+    private CertificateHolder holder() {
+      CertificateRole wanted =
+          CertificateRole.of(role)
+              .orElseThrow(() ->
+                  new CommandFailure(
+                      Exit.USAGE,
+                      "'%s' is no role; write manager, agent, operator or client".formatted(role)));
+      if (name.contains("/") != (wanted == CertificateRole.AGENT)) {
+        throw new CommandFailure(
+            Exit.USAGE,
+            wanted == CertificateRole.AGENT
+                ? "'%s' is not an agent's name; write CLUSTER/NODE".formatted(name)
+                : "only the name of an agent contains a slash");
+      }
+      try {
+        return new CertificateHolder(wanted, name);
+      } catch (IllegalArgumentException e) {
+        throw new CommandFailure(Exit.USAGE, String.valueOf(e.getMessage()));
+      }
+    }
+  }
+}

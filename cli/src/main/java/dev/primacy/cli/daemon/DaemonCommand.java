@@ -1,0 +1,80 @@
+package dev.primacy.cli.daemon;
+
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.config.ConfigurationProblem;
+import dev.primacy.cli.config.HostConfiguration.Result;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The shared start and stop behaviour of the agent and manager daemons. */
+final class DaemonCommand {
+
+  private DaemonCommand() {}
+
+  static <T> T settings(Result<T> result, CommandContext shell) {
+    return switch (result) {
+      case Result.Good<T>(T settings) -> settings;
+      case Result.Bad<T>(List<ConfigurationProblem> problems) -> {
+        problems.forEach(problem -> shell.err().println(problem));
+        throw new CommandFailure(
+            Exit.CONFIGURATION,
+            problems.size() == 1
+                ? "the configuration has a problem (see above); nothing was started"
+                : "the configuration has %d problems (see above); nothing was started"
+                    .formatted(problems.size()));
+      }
+    };
+  }
+
+  private static String sentence(IOException e) {
+    if (e instanceof AccessDeniedException denied) {
+      return denied.getFile() + ": permission denied; let this user read and write it";
+    }
+    String message = e.getMessage();
+    return message == null || message.isBlank() ? e.toString() : message;
+  }
+
+  /** Runs a daemon until it ends, and logs the stack trace if a bug ended it. */
+  static void run(Daemon daemon) {
+    Logger log = LoggerFactory.getLogger("dev.primacy");
+    try {
+      throw new CommandFailure(Exit.FAILED, daemon.run());
+    } catch (IOException e) {
+      throw new CommandFailure(Exit.FAILED, sentence(e));
+    } catch (CompletionException e) {
+      log.error("the process ends because of a bug, a failed disk or a limit", e.getCause());
+      throw new CommandFailure(
+          Exit.FAILED,
+          "the process ended because of a bug, a failed disk or a limit: " + e.getCause());
+    } catch (CommandFailure e) {
+      throw e;
+    } catch (RuntimeException e) {
+      log.error("the process ends because of a bug", e);
+      throw e;
+    }
+  }
+
+  /** A daemon's main method: it returns the reason for which the daemon ended. */
+  @FunctionalInterface
+  interface Daemon {
+    String run() throws IOException;
+  }
+
+  static void closeOnSignal(AutoCloseable process) {
+    Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> close(process)));
+  }
+
+  private static void close(AutoCloseable process) {
+    try {
+      process.close();
+    } catch (Exception e) {
+      LoggerFactory.getLogger(DaemonCommand.class).warn("the process did not stop cleanly", e);
+    }
+  }
+}

@@ -1,0 +1,71 @@
+package dev.primacy.cli.daemon;
+
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.config.HostConfiguration;
+import dev.primacy.cli.output.CheckText;
+import dev.primacy.manager.config.BuildVersion;
+import dev.primacy.manager.Manager;
+import dev.primacy.manager.config.ManagerSettings;
+import java.io.IOException;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** The {@code manager} command: runs the manager of this host until SIGTERM. */
+@Command(
+    name = "manager",
+    mixinStandardHelpOptions = true,
+    description = {
+      "Runs the manager of this host in the foreground. It logs to standard error.",
+      "SIGTERM stops the manager; the databases continue to run."
+    })
+public final class ManagerCommand implements Runnable {
+
+  @Mixin private final ConfigOption config = new ConfigOption();
+
+  private final CommandContext shell;
+
+  ManagerCommand(CommandContext shell) {
+    this.shell = shell;
+  }
+
+  @Override
+  public void run() {
+    ManagerSettings settings =
+        DaemonCommand.settings(
+            HostConfiguration.manager(config.file(), shell.environment()), shell);
+    DaemonCommand.run(() -> run(settings));
+  }
+
+  private static String run(ManagerSettings settings) throws IOException {
+    Logger log = LoggerFactory.getLogger(ManagerCommand.class);
+    AtomicReference<@Nullable Manager> running = new AtomicReference<>();
+    DaemonCommand.closeOnSignal(() -> close(running));
+    Runnable onTurn = SystemdNotifier.ofProcess(1).loop(0);
+    while (true) {
+      Manager manager = Manager.start(settings, onTurn, status -> CheckText.of(status).problems());
+      running.set(manager);
+      log.info(
+          "manager={} version={} listens on {}",
+          settings.id(),
+          BuildVersion.TEXT,
+          settings.self().api());
+      Manager.End end = manager.ended().join();
+      if (!end.startsAgain()) {
+        return "the manager ended: " + end.reason();
+      }
+      log.warn("manager={} no longer takes part in the group: {}", settings.id(), end.reason());
+      close(running);
+    }
+  }
+
+  private static void close(AtomicReference<@Nullable Manager> running) {
+    Manager manager = running.getAndSet(null);
+    if (manager != null) {
+      manager.close();
+    }
+  }
+}

@@ -1,0 +1,149 @@
+package dev.primacy.cli.daemon;
+
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.RemoteOptions;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.pooler.HaProxy;
+import dev.primacy.pooler.PgBouncer;
+import dev.primacy.pooler.Pooler;
+import dev.primacy.pooler.PoolerAdapter;
+import dev.primacy.tls.CertificateRole;
+import dev.primacy.tls.TlsFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The {@code pooler} commands: each runs an adapter beside a pooler or a load balancer. */
+@Command(
+    name = "pooler",
+    mixinStandardHelpOptions = true,
+    description = {
+      "Makes PgBouncer or HAProxy follow the primary. It runs in the foreground.",
+      "With TLS, it needs a client's certificate (client-NAME.pem) instead of an operator's."
+    },
+    subcommands = {PoolerCommand.ForPgBouncer.class, PoolerCommand.ForHaProxy.class})
+public final class PoolerCommand implements Runnable {
+
+  @Override
+  public void run() {
+    throw new CommandFailure(
+        Exit.USAGE, "name the program: primacy pooler pgbouncer, or primacy pooler haproxy");
+  }
+
+  /** What all adapters have in common. */
+  abstract static class ForAny implements Runnable {
+
+    @Mixin private RemoteOptions remote;
+
+    @Parameters(paramLabel = "CLUSTER", description = "The cluster's name.")
+    private String cluster = "";
+
+    @Option(
+        names = "--socket",
+        required = true,
+        paramLabel = "FILE",
+        description = "The Unix socket on which the program takes commands.")
+    private Path socket = Path.of("");
+
+    private final String program;
+
+    ForAny(CommandContext shell, String program) {
+      this.program = program;
+      this.remote = new RemoteOptions(shell);
+    }
+
+    abstract Pooler open(Path socket) throws IOException;
+
+    @Override
+    public void run() {
+      Optional<TlsFiles> tls = remote.certificate(CertificateRole.CLIENT);
+      try {
+        String host = Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+        String name = "%s on %s (%s)".formatted(program, host, socket);
+        PoolerAdapter adapter =
+            new PoolerAdapter(
+                new PoolerAdapter.Settings(cluster, name, remote.addresses(), tls), open(socket));
+        DaemonCommand.closeOnSignal(adapter);
+        adapter.run();
+      } catch (IOException e) {
+        throw new CommandFailure(Exit.CONFIGURATION, String.valueOf(e.getMessage()));
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /** Runs the adapter for PgBouncer. */
+  @Command(
+      name = "pgbouncer",
+      mixinStandardHelpOptions = true,
+      description = {
+        "Makes PgBouncer follow the primary, and holds its clients during a switchover.",
+        "Run it on PgBouncer's host, as the same user."
+      })
+  static final class ForPgBouncer extends ForAny {
+
+    // The managers do not wait for an adapter that is silent for 5 s.
+    private static final Duration DRAIN = Duration.ofSeconds(3);
+
+    @Option(
+        names = "--databases",
+        required = true,
+        paramLabel = "FILE",
+        description = "The file with this cluster's databases, which pgbouncer.ini includes.")
+    private Path databases = Path.of("");
+
+    @Option(
+        names = "--hold",
+        paramLabel = "SECONDS",
+        defaultValue = "30",
+        description = "How long clients wait for a new primary at most. Default: ${DEFAULT-VALUE}.")
+    private int hold;
+
+    ForPgBouncer(CommandContext shell) {
+      super(shell, "PgBouncer");
+    }
+
+    @Override
+    Pooler open(Path socket) throws IOException {
+      if (hold <= DRAIN.toSeconds()) {
+        throw new CommandFailure(
+            Exit.USAGE, "--hold must be more than %d seconds".formatted(DRAIN.toSeconds()));
+      }
+      return new PgBouncer(
+          socket, databases, new PgBouncer.Limits(DRAIN, Duration.ofSeconds(hold)));
+    }
+  }
+
+  /** Runs the adapter for HAProxy. */
+  @Command(
+      name = "haproxy",
+      mixinStandardHelpOptions = true,
+      description =
+          "Switches HAProxy to a new primary at once, before its health checks notice it.")
+  static final class ForHaProxy extends ForAny {
+
+    @Option(
+        names = "--backend",
+        required = true,
+        paramLabel = "NAME",
+        description = "The section (backend or listen) that leads to the primary.")
+    private String backend = "";
+
+    ForHaProxy(CommandContext shell) {
+      super(shell, "HAProxy");
+    }
+
+    @Override
+    Pooler open(Path socket) throws IOException {
+      return new HaProxy(socket, backend);
+    }
+  }
+}

@@ -1,0 +1,124 @@
+package dev.primacy.cli.daemon;
+
+import dev.primacy.agent.Agent;
+import dev.primacy.agent.AgentSettings;
+import dev.primacy.agent.HostShutdown;
+import dev.primacy.manager.config.BuildVersion;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One agent of this process. If the agent has to start again, it does so within the process, with
+ * the configuration that was read last.
+ */
+final class RunningAgent implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RunningAgent.class);
+
+  private final CompletableFuture<String> ended = new CompletableFuture<>();
+  private final Runnable onTurn;
+  private AgentSettings settings;
+  private @Nullable Agent agent;
+
+  private RunningAgent(AgentSettings settings, Runnable onTurn) {
+    this.onTurn = onTurn;
+    this.settings = settings;
+  }
+
+  static RunningAgent start(AgentSettings settings, Runnable onTurn) throws IOException {
+    RunningAgent running = new RunningAgent(settings, onTurn);
+    running.startAgent();
+    return running;
+  }
+
+  /** Completes with the reason when the agent ends for good. */
+  CompletableFuture<String> ended() {
+    return ended;
+  }
+
+  private synchronized void startAgent() throws IOException {
+    Agent started = Agent.start(settings, onTurn);
+    agent = started;
+    LOG.info(
+        "cluster={} node={} version={} connects to the managers {}",
+        settings.cluster(),
+        settings.node(),
+        BuildVersion.TEXT,
+        settings.managers());
+    started
+        .ended()
+        .thenAcceptAsync(this::follow)
+        .exceptionally(failure -> {
+          ended.completeExceptionally(failure);
+          return null;
+        });
+  }
+
+  private void follow(Agent.End end) {
+    if (end.startsAgain()) {
+      startAgain(end.reason());
+    } else {
+      ended.complete(end.reason());
+    }
+  }
+
+  private synchronized void startAgain(String reason) {
+    if (agent == null) {
+      return; // closed meanwhile
+    }
+    LOG.warn(
+        "cluster={} node={} the agent starts again: {}",
+        settings.cluster(),
+        settings.node(),
+        reason);
+    try {
+      close();
+      startAgent();
+    } catch (IOException e) {
+      ended.completeExceptionally(e);
+    }
+  }
+
+  /** Lets the agent apply what a changed configuration file says. */
+  synchronized void reconfigure(List<AgentSettings> all) {
+    if (agent != null) {
+      agent.reconfigure(all);
+      all.stream()
+          .filter(s -> s.cluster().equals(settings.cluster()) && s.node().equals(settings.node()))
+          .findFirst()
+          .ifPresent(changed -> settings = changed);
+    }
+  }
+
+  /** Reports that a changed configuration file was refused. */
+  synchronized void refuseConfiguration(String problem) {
+    if (agent != null) {
+      agent.refuseConfiguration(problem);
+    }
+  }
+
+  /** Ends the agent on SIGTERM. If the host shuts down, the node leaves it first. */
+  void stop() throws Exception {
+    Agent running;
+    synchronized (this) {
+      running = agent;
+    }
+    if (running != null && HostShutdown.isUnderWay()) {
+      running.leaveHost();
+    }
+    close();
+  }
+
+  @Override
+  public synchronized void close() throws IOException {
+    Agent closing = agent;
+    agent = null;
+    if (closing != null) {
+      closing.close();
+    }
+  }
+}

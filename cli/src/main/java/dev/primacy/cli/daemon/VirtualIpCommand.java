@@ -1,0 +1,90 @@
+package dev.primacy.cli.daemon;
+
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.agent.AgentSettings;
+import dev.primacy.agent.VirtualIp;
+import dev.primacy.cli.config.HostConfiguration;
+import dev.primacy.core.id.Address;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The {@code virtual-ip} command. */
+@Command(
+    name = "virtual-ip",
+    mixinStandardHelpOptions = true,
+    description = {
+      "Keeps an IP address on this host while its node is the primary. It runs in the foreground.",
+      "Run it beside each agent, as the same user, with CAP_NET_ADMIN and CAP_NET_RAW.",
+      "The unit primacy-virtual-ip@ADDRESS does that."
+    })
+public final class VirtualIpCommand implements Runnable {
+  @Parameters(
+      paramLabel = "ADDRESS",
+      description = "An unused IPv4 address in the subnet of the nodes.")
+  private String address = "";
+
+  @Mixin private final ConfigOption config = new ConfigOption();
+
+  @Option(
+      names = "--cluster",
+      paramLabel = "NAME",
+      description = "The cluster, if this host has nodes of several.")
+  private String cluster = "";
+
+  private final CommandContext shell;
+
+  VirtualIpCommand(CommandContext shell) {
+    this.shell = shell;
+  }
+
+  @Override
+  public void run() {
+    Inet4Address wanted = address();
+    try {
+      new VirtualIp(node(), wanted).run();
+    } catch (IOException e) {
+      throw new CommandFailure(Exit.FAILED, String.valueOf(e.getMessage()));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private Inet4Address address() {
+    try {
+      return Inet4Address.ofLiteral(address);
+    } catch (IllegalArgumentException e) {
+      throw new CommandFailure(
+          Exit.USAGE, "'%s' is no IPv4 address; write it like 10.0.0.100".formatted(address));
+    }
+  }
+
+  private AgentSettings node() {
+    List<AgentSettings> all =
+        DaemonCommand.settings(HostConfiguration.agents(config.file(), shell.environment()), shell);
+    List<AgentSettings> named =
+        all.stream()
+            .filter(node -> cluster.isEmpty() || node.cluster().name().equals(cluster))
+            .toList();
+    if (named.size() != 1) {
+      throw new CommandFailure(
+          Exit.USAGE,
+          "name one of these with --cluster: " + all.stream().map(AgentSettings::cluster).toList());
+    }
+    Address listen = named.getFirst().postgres().listen();
+    if (!listen.host().equals("0.0.0.0")) {
+      throw new CommandFailure(
+          Exit.CONFIGURATION,
+          ("PostgreSQL would not answer at %s; in %s, set agent.postgres.listen to 0.0.0.0:%d"
+                  + " and agent.postgres.address to the own address of this host")
+              .formatted(address, config.file(), listen.port()));
+    }
+    return named.getFirst();
+  }
+}

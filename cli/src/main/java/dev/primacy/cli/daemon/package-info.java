@@ -1,0 +1,5 @@
+/** The commands that run a manager, an agent or an adapter, or prepare its host. */
+@NullMarked
+package dev.primacy.cli.daemon;
+
+import org.jspecify.annotations.NullMarked;

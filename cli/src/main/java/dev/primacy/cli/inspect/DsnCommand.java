@@ -1,0 +1,96 @@
+package dev.primacy.cli.inspect;
+
+import dev.primacy.cli.command.RemoteCommand;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.api.v1.Topology;
+import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
+import dev.primacy.localcluster.PlaygroundDiscoveryFile;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.ConnectionString;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.operatorclient.ManagerClient;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The {@code dsn} command: prints a connection string that always reaches the current primary. */
+@Command(
+    name = "dsn",
+    description = "Prints a connection string that always reaches the current primary.")
+public final class DsnCommand extends RemoteCommand {
+
+  @Mixin private final ClusterParameter cluster = new ClusterParameter();
+
+  /** The drivers, each with its own form of a connection string. */
+  enum Driver {
+    LIBPQ,
+    URI,
+    JDBC,
+    SQLALCHEMY,
+    GO,
+    NODE
+  }
+
+  @Option(
+      names = "--for",
+      paramLabel = "DRIVER",
+      description = "libpq (the default), uri, jdbc, sqlalchemy, go (pgx) or node (pg-native).")
+  private Driver driver = Driver.LIBPQ;
+
+  @Option(names = "--database", paramLabel = "NAME", description = "The database to connect to.")
+  private String database = "";
+
+  DsnCommand(CommandContext shell) {
+    super(shell);
+  }
+
+  @Override
+  public void run(ManagerClient managers) {
+    Topology topology = managers.cluster(cluster.name());
+    if (topology.getNodesCount() == 0) {
+      throw new CommandFailure(
+          Exit.FAILED,
+          "cluster %s has no node yet; start its agents: primacy agent"
+              .formatted(topology.getCluster()));
+    }
+    ConnectionString dsn = ConnectionString.of(topology);
+    ConnectionString login = remote.playground().map(marker -> loggedIn(dsn, marker)).orElse(dsn);
+    shell
+        .out()
+        .println(
+            text(database.isEmpty() ? login : login.as(login.user(), database, login.password())));
+  }
+
+  private String text(ConnectionString dsn) {
+    if (driver == Driver.NODE) {
+      shell.say(
+          "node-postgres takes several hosts only with pg-native; without it, connect through a pooler");
+    }
+    if (driver == Driver.JDBC) {
+      shell.say(
+          "an open JDBC connection waits long for a silent host: add &socketTimeout=SECONDS, longer"
+              + " than your longest query, or use PrimacyDataSource");
+    }
+    if (driver == Driver.GO) {
+      shell.say("pgx waits long for a silent host: give each query a context with a deadline");
+    }
+    return switch (driver) {
+      case LIBPQ, NODE -> dsn.toString();
+      case JDBC -> dsn.jdbc();
+      case SQLALCHEMY -> dsn.sqlAlchemy();
+      case URI -> dsn.uri();
+      case GO -> dsn.pgx();
+    };
+  }
+
+  private ConnectionString loggedIn(ConnectionString dsn, PlaygroundDiscoveryFile marker) {
+    Optional<String> password = marker.password();
+    if (password.isEmpty()) {
+      shell.say(
+          "the connection string has no password, because this user may not read %s"
+              .formatted(marker.passwordFile()));
+    }
+    return dsn.as(marker.user(), marker.database(), password.orElse(""));
+  }
+}

@@ -1,0 +1,61 @@
+package dev.primacy.cli.inspect;
+
+import dev.primacy.cli.command.FormattedCommand;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.api.v1.ExplainRequest;
+import dev.primacy.api.v1.ExplainResponse;
+import dev.primacy.api.v1.StatusRequest;
+import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.cli.output.ExplainText;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.operatorclient.ManagerClient;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * The {@code explain} command: shows one change of primary with its evidence, the ranking of the
+ * candidates and the time of each phase.
+ */
+@Command(
+    name = "explain",
+    description =
+        "Shows why the primary changed, with all evidence, and what the managers wait for now.")
+public final class ExplainCommand extends FormattedCommand {
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "OPERATION",
+      description = "The number that `primacy history` shows. Default: the last one.")
+  private long operation;
+
+  @Option(
+      names = "--cluster",
+      paramLabel = "CLUSTER",
+      description = "The cluster's name. Needed only if there are several.")
+  private @Nullable String cluster;
+
+  ExplainCommand(CommandContext shell) {
+    super(shell);
+  }
+
+  @Override
+  public void run(ManagerClient managers) {
+    String name = managers.cluster(Optional.ofNullable(cluster)).getCluster();
+    StatusRequest ofCluster = StatusRequest.newBuilder().setCluster(name).build();
+    StatusResponse status = managers.leader(operator -> operator.status(ofCluster));
+    ExplainRequest request =
+        ExplainRequest.newBuilder().setCluster(name).setOperation(operation).build();
+    ExplainResponse answer = managers.leader(operator -> operator.explain(request));
+    if (operation != 0 && !answer.hasOperation()) {
+      throw new CommandFailure(
+          Exit.FAILED,
+          "the managers have no operation %1$d of %2$s; to list all: primacy history %2$s"
+              .formatted(operation, answer.getCluster()));
+    }
+    print(answer, () -> ExplainText.of(answer, status, remote.style()));
+  }
+}

@@ -1,0 +1,33 @@
+package dev.primacy.cli.inspect;
+
+import dev.primacy.cli.command.FormattedCommand;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.api.v1.HistoryRequest;
+import dev.primacy.api.v1.HistoryResponse;
+import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
+import dev.primacy.cli.output.HistoryText;
+import dev.primacy.operatorclient.ManagerClient;
+import java.time.ZoneId;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** The {@code history} command: lists a cluster's changes of primary that the log still records. */
+@Command(
+    name = "history",
+    description = "Lists the latest changes of primary, and who gave which order.")
+public final class HistoryCommand extends FormattedCommand {
+
+  @Mixin private final ClusterParameter cluster = new ClusterParameter();
+
+  HistoryCommand(CommandContext shell) {
+    super(shell);
+  }
+
+  @Override
+  public void run(ManagerClient managers) {
+    String name = cluster.name().orElseGet(() -> cluster.nameFrom(managers));
+    HistoryRequest request = HistoryRequest.newBuilder().setCluster(name).build();
+    HistoryResponse history = managers.leader(operator -> operator.history(request));
+    print(history, () -> HistoryText.of(history, remote.style(), ZoneId.systemDefault()));
+  }
+}

@@ -1,0 +1,95 @@
+package dev.primacy.cli.inspect;
+
+import dev.primacy.cli.command.FormattedCommand;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.api.v1.GetTopologyResponse;
+import dev.primacy.cli.output.TopologyText;
+import dev.primacy.client.TopologyClient;
+import dev.primacy.client.TopologyMessageWriter;
+import dev.primacy.core.id.Address;
+import dev.primacy.operatorclient.ManagerClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The {@code topology} command: shows the topology that applications and poolers receive. */
+@Command(
+    name = "topology",
+    description =
+        "Shows the primary, its epoch and the nodes for reads, as applications receive them.")
+public final class TopologyCommand extends FormattedCommand {
+
+  private static final Duration LOOK = Duration.ofMillis(500);
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "CLUSTER",
+      description = "The cluster's name. Default: all clusters.")
+  private @Nullable String cluster;
+
+  @Option(names = "--watch", description = "Keep running, and print each change.")
+  private boolean watch;
+
+  TopologyCommand(CommandContext shell) {
+    super(shell);
+  }
+
+  @Override
+  public void run(ManagerClient managers) {
+    String wanted = cluster == null ? "" : cluster;
+    // With --watch too: it would wait forever for a cluster that does not exist.
+    GetTopologyResponse now = managers.topology(wanted);
+    if (watch) {
+      managers.close(); // the subscription has connections of its own
+      watch(managers.addresses(), wanted);
+    } else {
+      print(now, () -> TopologyText.of(now.getClustersList(), remote.style()));
+    }
+  }
+
+  private void watch(List<Address> addresses, String wanted) {
+    TopologyClient.Builder builder =
+        TopologyClient.at(addresses.stream().map(Address::toString).toArray(String[]::new));
+    remote.certificate().ifPresent(builder::tls);
+    try (TopologyClient client = (wanted.isEmpty() ? builder : builder.cluster(wanted)).connect();
+        TopologyClient.Listening _ =
+            client.listen(topology -> print(TopologyMessageWriter.of(topology)))) {
+      followUntilNobodyReads(client);
+    }
+  }
+
+  private void print(dev.primacy.api.v1.Topology topology) {
+    String text =
+        format.event(topology, () -> List.of(TopologyText.line(topology, remote.style())));
+    shell.out().println(text);
+    shell.out().flush();
+  }
+
+  /**
+   * Reports when the connection to the managers is lost or restored, until the output is closed.
+   */
+  private void followUntilNobodyReads(TopologyClient client) {
+    Optional<String> before = Optional.empty();
+    while (!shell.out().checkError()) {
+      Optional<String> manager = client.manager();
+      if (before.isPresent() && manager.isEmpty()) {
+        shell.say(
+            "no manager answers, so the topology above may be out of date: "
+                + client.trouble().orElse("the stream ended"));
+      } else if (before.isEmpty() && manager.isPresent()) {
+        shell.say("receiving the topology from manager " + manager.get());
+      }
+      before = manager;
+      try {
+        Thread.sleep(LOOK);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return;
+      }
+    }
+  }
+}

@@ -1,0 +1,40 @@
+package dev.primacy.cli.managers;
+
+import dev.primacy.cli.command.FormattedCommand;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.api.v1.StatusRequest;
+import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.cli.output.ManagersText;
+import dev.primacy.operatorclient.ManagerClient;
+import picocli.CommandLine.Command;
+
+/** The {@code managers} command: shows the managers, and changes or repairs their group. */
+@Command(
+    name = "managers",
+    synopsisSubcommandLabel = "[COMMAND]",
+    description = {
+      "Shows all managers, and how to repair those that do not take part in the group.",
+      "The databases run without managers, but a failover needs a majority of them."
+    },
+    subcommands = {
+      ManagerChangeCommands.Add.class,
+      ManagerChangeCommands.Remove.class,
+      ManagerChangeCommands.Replace.class,
+      RecoverManagersCommand.class
+    })
+public final class ManagersCommand extends FormattedCommand {
+
+  ManagersCommand(CommandContext shell) {
+    super(shell);
+  }
+
+  @Override
+  public void run(ManagerClient managers) {
+    StatusResponse status = status(managers);
+    print(status, () -> ManagersText.of(status, remote.style()));
+  }
+
+  static StatusResponse status(ManagerClient managers) {
+    return managers.leader(operator -> operator.status(StatusRequest.getDefaultInstance()));
+  }
+}

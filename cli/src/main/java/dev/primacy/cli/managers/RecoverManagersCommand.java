@@ -1,0 +1,252 @@
+package dev.primacy.cli.managers;
+
+import dev.primacy.cli.command.RemoteCommand;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.Consent;
+import dev.primacy.cli.command.Polling;
+import dev.primacy.api.v1.LeaveGroupRequest;
+import dev.primacy.api.v1.LeaveGroupResponse;
+import dev.primacy.api.v1.LostCluster;
+import dev.primacy.api.v1.RecoverClusterRequest;
+import dev.primacy.api.v1.RecoverClusterResponse;
+import dev.primacy.api.v1.StatusRequest;
+import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.cli.output.ManagersText;
+import dev.primacy.cli.output.RecoveryText;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.operatorclient.ManagerClient;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * The {@code managers recover} command: forms a new group after a majority of the managers has lost
+ * its directories.
+ */
+@Command(
+    name = "recover",
+    description = {
+      "Forms a new group after a majority of the managers, or all, have lost their directories.",
+      "The new group takes over the clusters from the records that their agents keep.",
+      "The databases continue to run.",
+      "Start all managers first, the lost ones with empty directories.",
+      "For a single lost manager, use `primacy managers replace`."
+    })
+final class RecoverManagersCommand extends RemoteCommand {
+
+  private static final Duration SETTLING = Duration.ofSeconds(10);
+  private static final Duration NEW_GROUP = Duration.ofSeconds(60);
+  // Rejected agents reconnect within half a second, and the managers must first elect a leader.
+  private static final Duration AGENTS = Duration.ofSeconds(5);
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "CLUSTER",
+      description = "The cluster to take over. Default: all.")
+  private @Nullable String cluster;
+
+  @Option(
+      names = "--gone",
+      split = ",",
+      paramLabel = "NODE,...",
+      description = {
+        "Nodes that do not answer and that you give up. All that only they know or hold is lost.",
+        "If they come back, their data are replaced by a copy of the primary's data."
+      })
+  private List<String> gone = new ArrayList<>();
+
+  @Option(
+      names = "--lost-managers",
+      split = ",",
+      paramLabel = "MANAGER,...",
+      description =
+          "Managers that do not answer because their hosts are lost for good. If one of them still"
+              + " runs, two groups could give orders.")
+  private List<String> lostManagers = new ArrayList<>();
+
+  @Option(names = "--dry-run", description = "Only show what would be done.")
+  private boolean dryRun;
+
+  @Option(names = "--yes", description = "Do not ask for confirmation. This gives up no node.")
+  private boolean yes;
+
+  RecoverManagersCommand(CommandContext shell) {
+    super(shell);
+  }
+
+  @Override
+  public void run(ManagerClient managers) {
+    Optional<LeaveGroupResponse> old = lostGroup(managers);
+    if (old.isPresent() && !foundGroup(managers, old.get())) {
+      return;
+    }
+    List<String> lost = lost(managers);
+    if (lost.isEmpty()) {
+      shell
+          .out()
+          .println(
+              "nothing to recover: the managers have the records of all clusters whose agents"
+                  + " answer");
+      return;
+    }
+    if (!gone.isEmpty() && lost.size() > 1) {
+      throw new CommandFailure(
+          Exit.USAGE,
+          "--gone works for one cluster only; add its name to the command: "
+              + String.join(" ", lost));
+    }
+    recover(managers, lost);
+  }
+
+  private static StatusResponse status(ManagerClient managers) {
+    return managers.leader(operator -> operator.status(StatusRequest.getDefaultInstance()));
+  }
+
+  /**
+   * Returns the remaining members of the old group; empty if the managers have a leader. Managers
+   * that are still starting or electing a leader get some seconds for it.
+   */
+  private Optional<LeaveGroupResponse> lostGroup(ManagerClient managers) {
+    boolean isSettled =
+        new Polling(SETTLING)
+            .until(() -> Optional.of(true).filter(_ -> isLed(managers) || isLost(managers)))
+            .isPresent();
+    return isSettled && isLed(managers)
+        ? Optional.empty()
+        : Optional.of(managers.recovery(r -> r.leaveGroup(leave(true))));
+  }
+
+  private boolean isLost(ManagerClient managers) {
+    try {
+      var _ = managers.recovery(r -> r.leaveGroup(leave(true)));
+      return true;
+    } catch (CommandFailure e) {
+      return false;
+    }
+  }
+
+  /** Returns whether there is a new group; false after a dry run. */
+  private boolean foundGroup(ManagerClient managers, LeaveGroupResponse old) {
+    shell
+        .out()
+        .println(
+            old.getMembersCount() == 0
+                ? "All managers have lost their directories. They will form a new group."
+                : ("The log of the old group is left only on %s. That is no majority, so the old"
+                        + " group can never decide again. All managers will form a new group. The"
+                        + " old log is kept in %s.")
+                    .formatted(
+                        String.join(" and ", old.getMembersList()),
+                        "set-aside/ of its manager.data_dir"));
+    if (dryRun) {
+      shell
+          .out()
+          .println(
+              "The new group will then take over the clusters from the records that their agents"
+                  + " keep.");
+      return false;
+    }
+    Consent.ask(shell, yes, "Form a new group of managers?");
+    var _ = managers.recovery(r -> r.leaveGroup(leave(false)));
+    if (new Polling(NEW_GROUP)
+        .until(() -> Optional.of(true).filter(_ -> isLed(managers)))
+        .isEmpty()) {
+      throw new CommandFailure(
+          Exit.STILL_RUNNING,
+          "the managers have no leader yet; to see which one is missing: primacy managers");
+    }
+    shell.out().println("the new group has a leader");
+    return true;
+  }
+
+  /** Whether the managers have a leader. While all of them restart, none of them answers. */
+  private static boolean isLed(ManagerClient managers) {
+    try {
+      return !ManagersText.lacksLeader(status(managers));
+    } catch (CommandFailure e) {
+      return false;
+    }
+  }
+
+  private LeaveGroupRequest leave(boolean only) {
+    return LeaveGroupRequest.newBuilder().setDryRun(only).addAllLostManagers(lostManagers).build();
+  }
+
+  private List<String> lost(ManagerClient managers) {
+    return new Polling(AGENTS)
+        .until(() -> Optional.of(lostNow(managers)).filter(found -> !found.isEmpty()))
+        .orElse(List.of());
+  }
+
+  private List<String> lostNow(ManagerClient managers) {
+    return status(managers).getLostList().stream()
+        .map(LostCluster::getName)
+        .filter(name -> cluster == null || cluster.equals(name))
+        .toList();
+  }
+
+  private void recover(ManagerClient managers, List<String> lost) {
+    List<String> left = new ArrayList<>();
+    for (String name : lost) {
+      RecoverClusterResponse plan = plan(managers, name);
+      RecoveryText.of(plan, ZoneId.systemDefault()).forEach(shell.out()::println);
+      boolean possible = RecoveryText.isCertain(plan) || gone.containsAll(plan.getMissingList());
+      if (!possible) {
+        left.add(
+            "primacy managers recover %s --gone %s"
+                .formatted(name, String.join(",", plan.getMissingList())));
+      } else if (!dryRun) {
+        carryOut(managers, name);
+      }
+    }
+    if (!left.isEmpty()) {
+      throw new CommandFailure(
+          Exit.FAILED,
+          "start the missing agents and repeat this command. Only if you accept the loss, type: "
+              + String.join("; ", left));
+    }
+  }
+
+  /** Returns what is known about the cluster, after its agents had some time to reconnect. */
+  private RecoverClusterResponse plan(ManagerClient managers, String name) {
+    return new Polling(AGENTS)
+        .until(() ->
+            Optional.of(order(managers, name, true))
+                .filter(plan -> gone.containsAll(plan.getMissingList())))
+        .orElseGet(() -> order(managers, name, true));
+  }
+
+  private void carryOut(ManagerClient managers, String name) {
+    Consent.ask(shell, yes, "Take over cluster %s?".formatted(name));
+    RecoverClusterResponse done = order(managers, name, false);
+    if (!done.getRecovered()) {
+      RecoveryText.of(done, ZoneId.systemDefault()).forEach(shell.out()::println);
+      throw new CommandFailure(
+          Exit.FAILED,
+          name + " was not taken over, because its state has just changed; repeat this command");
+    }
+    shell
+        .out()
+        .println(
+            "%s: the managers have taken it over, and failovers are possible again"
+                .formatted(name));
+  }
+
+  private RecoverClusterResponse order(ManagerClient managers, String name, boolean only) {
+    RecoverClusterRequest request =
+        RecoverClusterRequest.newBuilder()
+            .setCluster(name)
+            .addAllGone(gone)
+            .setDryRun(only)
+            .setRequestedBy(System.getProperty("user.name", "unknown"))
+            .build();
+    return managers.recovery(r -> r.recoverCluster(request));
+  }
+}

@@ -1,0 +1,50 @@
+package dev.primacy.cli.playground;
+
+import dev.primacy.localcluster.OsUser;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/** Installs missing packages with apt-get, if the caller may do so. */
+final class Apt {
+
+  private static final Duration LIMIT = Duration.ofHours(1);
+
+  private Apt() {}
+
+  static boolean isUsable() {
+    return OsUser.isRoot() && ProgramRunner.find("apt-get").isPresent();
+  }
+
+  static void install(String name) {
+    run(List.of("apt-get", "-qq", "update"));
+    run(List.of("apt-get", "-qq", "-y", "--no-install-recommends", "install", name));
+  }
+
+  private static void run(List<String> command) {
+    // apt-get's output goes to standard error, because standard output is for results.
+    ProgramRunner apt =
+        new ProgramRunner(command)
+            .with(Map.of("DEBIAN_FRONTEND", "noninteractive"))
+            .onLine(System.err::println);
+    try {
+      if (!apt.run(Deadline.in(LIMIT)).isGood()) {
+        throw failed(command);
+      }
+    } catch (IOException e) {
+      throw failed(command);
+    }
+  }
+
+  private static CommandFailure failed(List<String> command) {
+    return new CommandFailure(
+        Exit.CONFIGURATION,
+        "`%s` failed; run it by hand, then repeat this command"
+            .formatted(String.join(" ", command)));
+  }
+}

@@ -1,0 +1,50 @@
+package dev.primacy.cli.playground;
+
+import dev.primacy.api.v1.OperationRecord;
+import dev.primacy.api.v1.Outcome;
+import dev.primacy.cli.terminal.Amounts;
+import dev.primacy.localcluster.LocalCluster;
+import dev.primacy.operatorclient.CommandFailure;
+import java.util.List;
+
+/** Reports each new epoch once, as soon as its primary is confirmed. */
+final class EpochAnnouncer {
+
+  private long told;
+
+  /** Returns one sentence for each epoch that was confirmed since the last call. */
+  List<String> fresh(LocalCluster cluster) {
+    try {
+      return fresh(cluster.history().getOperationsList());
+    } catch (CommandFailure e) {
+      return List.of(); // no manager answers now: reported by a later call
+    }
+  }
+
+  List<String> fresh(List<OperationRecord> operations) {
+    List<OperationRecord> fresh =
+        operations.stream()
+            .filter(operation -> operation.getOutcome() == Outcome.OUTCOME_CONFIRMED)
+            .filter(operation -> operation.getEpoch() > told)
+            .toList();
+    fresh.forEach(operation -> told = operation.getEpoch());
+    return fresh.stream().map(EpochAnnouncer::sentence).toList();
+  }
+
+  private static String sentence(OperationRecord operation) {
+    String after =
+        operation.getPhaseTimesCount() == 0
+            ? ""
+            : " after " + Amounts.millis(operation.getPhaseTimesList().getLast().getMillis());
+    String cause = cause(operation);
+    return "epoch %d: %s became primary%s%s"
+        .formatted(operation.getEpoch(), operation.getChoice().getCandidate(), after, cause);
+  }
+
+  private static String cause(OperationRecord operation) {
+    if (operation.hasPlanned()) {
+      return " (switchover)";
+    }
+    return operation.hasCause() ? " (" + operation.getCause().getNode() + " failed)" : "";
+  }
+}

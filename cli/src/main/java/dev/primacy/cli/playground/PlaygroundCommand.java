@@ -1,0 +1,237 @@
+package dev.primacy.cli.playground;
+
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.HistoryResponse;
+import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.cli.output.FailoverDelayText;
+import dev.primacy.cli.output.PlaygroundView;
+import dev.primacy.cli.terminal.TerminalCapabilities;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.localcluster.Leftovers;
+import dev.primacy.localcluster.LocalCluster;
+import dev.primacy.localcluster.LocalClusterLayout;
+import dev.primacy.localcluster.OsUser;
+import dev.primacy.localcluster.Playground;
+import dev.primacy.localcluster.PlaygroundDiscoveryDirectory;
+import dev.primacy.localcluster.StartupCacheTraining;
+import dev.primacy.localcluster.WriterLog;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The {@code playground} command: runs a complete installation on this host, for trying out. */
+@Command(
+    name = "playground",
+    mixinStandardHelpOptions = true,
+    description = {
+      "Runs three managers and some PostgreSQL nodes on this host until you press Ctrl-C.",
+      "They listen only on loopback. All other commands find them, for example `primacy status`."
+    })
+public final class PlaygroundCommand implements Runnable {
+
+  private static final Duration FRAME = Duration.ofMillis(500);
+  private static final int MOST_NODES = 9;
+  private static final String ALTERNATE_SCREEN = "\033[?1049h\033[?25l";
+  private static final String OWN_SCREEN = "\033[?25h\033[?1049l";
+
+  @Option(
+      names = "--nodes",
+      paramLabel = "N",
+      description = "How many PostgreSQL nodes, 1 to 9. Default: ${DEFAULT-VALUE}.")
+  private int nodes = 3;
+
+  @Option(
+      names = "--async",
+      description = {
+        "Commits wait for no standby, and a failover may lose up to 1 GiB of WAL.",
+        "The primary stops if no manager answers for 5 s."
+      })
+  private boolean async;
+
+  @Mixin private LocalOptions where = new LocalOptions();
+
+  @Option(names = "--keep", description = "Keep the data and the logs at the end.")
+  private boolean keep;
+
+  private final CommandContext shell;
+  private final TerminalCapabilities style;
+
+  PlaygroundCommand(CommandContext shell) {
+    this.shell = shell;
+    this.style = new TerminalCapabilities(shell.hasColours(), shell.hasUnicode());
+  }
+
+  @Override
+  public void run() {
+    if (nodes < 1 || nodes > MOST_NODES) {
+      throw new CommandFailure(Exit.USAGE, "--nodes takes a number from 1 to " + MOST_NODES);
+    }
+    Path programs = where.programs(this::print);
+    OsUser user = OsUser.forCaller();
+    PlaygroundDiscoveryDirectory markers = PlaygroundDiscoveryDirectory.of(shell.environment());
+    Leftovers.clean(markers, user, this::print);
+    Playground playground = new Playground(markers, keep);
+    Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> stop(playground)));
+    try {
+      LocalCluster cluster = playground.prepare(() -> wish(programs, user));
+      print(
+          "the files are in %s; the processes run as user %s"
+              .formatted(cluster.plan().directory(), user.name()));
+      startAndWatch(playground, cluster);
+    } catch (CommandFailure e) {
+      if (!playground.isStopping()) { // otherwise the error is only a consequence of the stop
+        throw e;
+      }
+    }
+  }
+
+  private LocalClusterLayout.Wish wish(Path programs, OsUser user) {
+    return new LocalClusterLayout.Wish(
+        where.directory(), programs, user, nodes, async, Policy.Budget.DEFAULT.failovers(), false);
+  }
+
+  private void startAndWatch(Playground playground, LocalCluster cluster) {
+    long begin = System.nanoTime();
+    WriterLog writer = playground.start(cluster, this::print);
+    announce(cluster, Duration.ofNanos(System.nanoTime() - begin));
+    watch(playground, cluster, writer);
+  }
+
+  private void announce(LocalCluster cluster, Duration took) {
+    NodeId primary = cluster.primary();
+    print("connect: psql \"" + cluster.connectionString() + "\"");
+    cluster
+        .server(primary)
+        .postmaster()
+        .ifPresent(postmaster ->
+            print(
+                "try: kill -9 %d (the postmaster of %s, the primary); then: %s explain"
+                    .formatted(postmaster.pid(), primary, program())));
+    if (StartupCacheTraining.isWanted() && !StartupCacheTraining.isDone()) {
+      print(
+          "the first failover is slow; to make it faster in the next playground: %s rehearse"
+              .formatted(program()));
+    }
+    print("ready after %d s: primary %s; Ctrl-C stops it".formatted(took.toSeconds(), primary));
+  }
+
+  private void watch(Playground playground, LocalCluster cluster, WriterLog writer) {
+    if (shell.isTerminal()) {
+      shell.out().print(ALTERNATE_SCREEN);
+    }
+    EpochAnnouncer epochs = new EpochAnnouncer();
+    List<String> delays = List.of();
+    while (!playground.isStopping()) {
+      List<WriterLog.Failover> fresh = writer.fresh();
+      List<String> restarted = playground.restartEnded(cluster);
+      if (shell.isTerminal()) {
+        scene(cluster, writer).ifPresent(scene -> draw(playground, scene));
+      } else {
+        restarted.forEach(name -> print(name + " ended and was restarted"));
+        epochs.fresh(cluster).forEach(this::print);
+        delays = announceDelays(cluster, delays);
+        fresh.forEach(failover -> print("writer: " + PlaygroundView.sentence(failover, style)));
+      }
+      pause();
+    }
+  }
+
+  /** Says what the next failure will lead to, if that has changed; returns what was said last. */
+  private List<String> announceDelays(LocalCluster cluster, List<String> said) {
+    List<String> now =
+        cluster.status().stream()
+            .flatMap(status -> status.getClustersList().stream())
+            .filter(c -> c.getFailoverBudget().getPrimaryUp())
+            .map(c -> FailoverDelayText.of(c.getName(), c.getPrimary(), c.getFailoverBudget()))
+            .findFirst()
+            .orElse(said);
+    if (!now.equals(said)) {
+      now.forEach(this::print);
+    }
+    return now;
+  }
+
+  private Optional<PlaygroundView> scene(LocalCluster cluster, WriterLog writer) {
+    try {
+      Optional<StatusResponse> status = cluster.status();
+      if (status.isEmpty()) {
+        return Optional.empty();
+      }
+      HistoryResponse history = cluster.history();
+      return Optional.of(
+          new PlaygroundView(
+              status.get(),
+              history,
+              writer.count(),
+              writer.failovers(),
+              postmaster(cluster, status.get()),
+              cluster.connectionString().toString(),
+              program()));
+    } catch (CommandFailure e) {
+      return Optional.empty(); // no manager answers now: the previous content stays on the screen
+    }
+  }
+
+  private static OptionalLong postmaster(LocalCluster cluster, StatusResponse status) {
+    return status.getClustersList().stream()
+        .map(ClusterStatus::getPrimary)
+        .filter(name -> !name.isEmpty())
+        .map(name -> cluster.server(new NodeId(name)))
+        .flatMap(server -> server.postmaster().stream())
+        .mapToLong(ProcessHandle::pid)
+        .findFirst();
+  }
+
+  /**
+   * Overwrites the screen from the top left, line by line. This avoids the flicker of clearing it
+   * first.
+   */
+  private void draw(Playground playground, PlaygroundView scene) {
+    StringBuilder frame = new StringBuilder("\033[H");
+    for (String line : scene.lines(style, ZoneId.systemDefault())) {
+      frame.append(line).append("\033[K\r\n");
+    }
+    frame.append("\033[J");
+    if (!playground.isStopping()) {
+      shell.out().print(frame);
+      shell.out().flush();
+    }
+  }
+
+  private void stop(Playground playground) {
+    if (shell.isTerminal()) {
+      shell.out().print(OWN_SCREEN);
+    }
+    playground.stop(this::print);
+  }
+
+  private static String program() {
+    Path launcher = Path.of(System.getProperty("primacy.launcher", "primacy"));
+    Path here = Path.of("").toAbsolutePath();
+    return here.equals(launcher.getParent()) ? "./primacy" : launcher.toString();
+  }
+
+  private void print(String line) {
+    shell.out().println(style.plain(line));
+    shell.out().flush();
+  }
+
+  private static void pause() {
+    try {
+      Thread.sleep(FRAME);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CommandFailure(Exit.FAILED, "interrupted");
+    }
+  }
+}

@@ -1,0 +1,58 @@
+package dev.primacy.cli.playground;
+
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Chooses a playground's directory: a new temporary one, or an empty one given by the caller. */
+final class PlaygroundDirectory {
+
+  // A socket's path has at most 107 bytes, including the node, `.s.PGSQL.` and the port.
+  private static final int LONGEST = 75;
+  // The path is written into YAML, a class path and PostgreSQL's settings.
+  private static final Pattern HARMLESS = Pattern.compile("[\\w/.+@~-]+");
+
+  private PlaygroundDirectory() {}
+
+  static Path choose(Optional<Path> wished) {
+    try {
+      Path directory =
+          wished.isPresent()
+              ? usable(wished.get())
+              : Files.createTempDirectory("primacy-").toRealPath();
+      requireHarmless(directory);
+      return directory;
+    } catch (IOException e) {
+      throw new CommandFailure(
+          Exit.FAILED,
+          "cannot create the directory: %s; choose another one with --dir".formatted(e));
+    }
+  }
+
+  private static Path usable(Path wished) throws IOException {
+    requireHarmless(wished.toAbsolutePath());
+    Path directory = Files.createDirectories(wished.toAbsolutePath()).toRealPath();
+    try (Stream<Path> entries = Files.list(directory)) {
+      if (entries.findAny().isPresent()) {
+        throw new CommandFailure(
+            Exit.FAILED, "%s is not empty; choose a new directory with --dir".formatted(directory));
+      }
+    }
+    return directory;
+  }
+
+  private static void requireHarmless(Path directory) {
+    String text = directory.toString();
+    if (!HARMLESS.matcher(text).matches() || text.length() > LONGEST) {
+      throw new CommandFailure(
+          Exit.FAILED,
+          "%s is not allowed: use a path of at most %d letters, digits and /._+@~- for --dir"
+              .formatted(directory, LONGEST));
+    }
+  }
+}

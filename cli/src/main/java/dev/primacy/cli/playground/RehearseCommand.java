@@ -1,0 +1,54 @@
+package dev.primacy.cli.playground;
+
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.localcluster.Leftovers;
+import dev.primacy.localcluster.LocalClusterLayout;
+import dev.primacy.localcluster.OsUser;
+import dev.primacy.localcluster.PlaygroundDiscoveryDirectory;
+import dev.primacy.localcluster.StartupCacheTraining;
+import java.nio.file.Path;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/**
+ * The {@code rehearse} command: creates start-up caches for the JVM, which make the first failover
+ * faster. Operators run it once after each upgrade of Primacy or Java.
+ */
+@Command(
+    name = "rehearse",
+    mixinStandardHelpOptions = true,
+    description = {
+      "Makes the first failover of managers and agents faster.",
+      "It runs a failover in a small test cluster on this host, and saves what the JVM learned for"
+          + " all processes that start later.",
+      "Run it once after each upgrade of Primacy or Java, as the owner of the installation."
+    })
+public final class RehearseCommand implements Runnable {
+
+  private static final int NODES = 3;
+
+  @Mixin private LocalOptions where = new LocalOptions();
+
+  private final CommandContext shell;
+
+  RehearseCommand(CommandContext shell) {
+    this.shell = shell;
+  }
+
+  @Override
+  public void run() {
+    Path programs = where.programs(this::print);
+    OsUser user = OsUser.forCaller();
+    PlaygroundDiscoveryDirectory markers = PlaygroundDiscoveryDirectory.of(shell.environment());
+    Leftovers.clean(markers, user, this::print);
+    StartupCacheTraining.run(
+        markers,
+        () -> new LocalClusterLayout.Wish(where.directory(), programs, user, NODES, false),
+        this::print);
+  }
+
+  private void print(String line) {
+    shell.out().println(line);
+    shell.out().flush();
+  }
+}

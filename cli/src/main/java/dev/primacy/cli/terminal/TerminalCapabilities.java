@@ -1,0 +1,58 @@
+package dev.primacy.cli.terminal;
+
+/**
+ * What the terminal can display.
+ *
+ * @param hasColours whether escape sequences for colours are written
+ * @param hasUnicode whether characters beyond ASCII are written
+ */
+public record TerminalCapabilities(boolean hasColours, boolean hasUnicode) {
+
+  /** For pipes, files and tests. */
+  public static final TerminalCapabilities PLAIN = new TerminalCapabilities(false, false);
+
+  /** The meaning of a text, which determines its colour. */
+  public enum Tone {
+    PLAIN(""),
+    GOOD("32"),
+    UNSETTLED("33"),
+    BAD("1;31"),
+    STRONG("1"),
+    FAINT("2");
+
+    private final String code;
+
+    Tone(String code) {
+      this.code = code;
+    }
+  }
+
+  public String paint(Tone tone, String text) {
+    return hasColours && !tone.code.isEmpty() && !text.isBlank()
+        ? "\033[" + tone.code + "m" + text + "\033[0m"
+        : text;
+  }
+
+  /** Returns a horizontal line. */
+  public String rule(int width) {
+    return (hasUnicode ? "─" : "-").repeat(width);
+  }
+
+  public String bullet() {
+    return hasUnicode ? "●" : "*";
+  }
+
+  public String arrow() {
+    return hasUnicode ? "→" : "->";
+  }
+
+  /** Returns the sign for an unknown value. */
+  public String unknown() {
+    return hasUnicode ? "–" : "-";
+  }
+
+  /** Replaces characters that the terminal cannot display. Names and addresses contain none. */
+  public String plain(String text) {
+    return hasUnicode ? text : text.replaceAll("[^\\x20-\\x7e\\n]", "?");
+  }
+}

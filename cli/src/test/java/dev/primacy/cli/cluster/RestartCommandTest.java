@@ -1,0 +1,33 @@
+package dev.primacy.cli.cluster;
+
+import dev.primacy.cli.command.CommandFixture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+final class RestartCommandTest extends CommandFixture {
+
+  @Test
+  void restartsTheStandbysFirstAndThePrimaryByASwitchover() {
+    assertThat(run("restart", "--rolling", "--yes")).as(err()).isZero();
+    assertThat(out()).isEqualTo("n1: restarted\nn3: restarted\nn2: restarted\n");
+    assertThat(manager.restarted()).containsExactly("n1", "n3");
+    assertThat(manager.ordered()).isEqualTo(1);
+  }
+
+  @Test
+  void restartsOneStandbyAlone() {
+    assertThat(run("restart", "--node", "n3", "--yes")).isZero();
+    assertThat(manager.restarted()).containsExactly("n3");
+    assertThat(manager.ordered()).isZero();
+  }
+
+  @Test
+  void doesNothingUnlessItIsClearWhatToRestart() {
+    assertThat(run("restart", "--yes")).isEqualTo(2);
+    assertThat(run("restart", "--rolling", "--node", "n1", "--yes")).isEqualTo(2);
+    assertThat(run("restart", "--node", "n9", "--yes")).isEqualTo(1);
+    assertThat(err()).contains("no node 'n9' in orders; known: n1 n2 n3");
+    assertThat(manager.restarted()).isEmpty();
+  }
+}

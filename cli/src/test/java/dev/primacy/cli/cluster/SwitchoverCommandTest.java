@@ -1,0 +1,112 @@
+package dev.primacy.cli.cluster;
+
+import dev.primacy.cli.command.CommandFixture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.Outcome;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+final class SwitchoverCommandTest extends CommandFixture {
+
+  @Test
+  void tellsTheOutcomeWithItsTime() {
+    assertThat(run("switchover", "--to", "n1", "--yes")).isZero();
+    assertThat(out()).isEqualTo("n2 -> n1: done in 310 ms, epoch 3\n");
+    assertThat(err()).isEqualTo("primacy: operation 40 has started: switchover n2 -> n1\n");
+  }
+
+  @Test
+  void onlyShowsWhatWouldStandInTheWay() {
+    assertThat(run("switchover", "--dry-run")).isZero();
+    assertThat(out()).isEqualTo("ok  n1 streams from the primary\n");
+    assertThat(err()).contains("would move the primary from n2 to n1; nothing was changed");
+    assertThat(manager.ordered()).isZero();
+  }
+
+  @Test
+  void warnsWithoutRefusing() {
+    manager.warn("1 running base backups of n2 will be aborted");
+    assertThat(run("switchover", "--dry-run")).isZero();
+    assertThat(out())
+        .isEqualTo(
+            "ok  n1 streams from the primary\n!!  1 running base backups of n2 will be aborted\n");
+    assertThat(run("switchover", "--to", "n1", "--yes")).isZero();
+    assertThat(err()).contains("primacy: warning: 1 running base backups of n2 will be aborted");
+    assertThat(manager.ordered()).isEqualTo(1);
+  }
+
+  @Test
+  void warnsBeforeItAsks() {
+    manager.warn("1 running base backups of n2 will be aborted");
+    assertThat(run("switchover", "--to", "n1")).isEqualTo(2);
+    assertThat(err())
+        .startsWith("primacy: warning: 1 running base backups")
+        .contains("needs --yes");
+    assertThat(manager.ordered()).isZero();
+  }
+
+  @Test
+  void ordersNothingWhereSomethingStandsInTheWay() {
+    manager.hinder("n1 does not stream from the primary");
+
+    assertThat(run("switchover", "--to", "n1", "--yes", "--wait", "0")).isEqualTo(1);
+    assertThat(out()).isEqualTo("NO  n1 does not stream from the primary\n");
+    assertThat(err()).endsWith("primacy: n1 cannot replace n2 as primary now; nothing was done\n");
+    assertThat(manager.ordered()).isZero();
+  }
+
+  @Test
+  void asksBeforehandAndSaysHowNotToBeAskedWhereNobodyIsThere() {
+    assertThat(run("switchover", "--to", "n1")).isEqualTo(2);
+    assertThat(err())
+        .isEqualTo("primacy: nothing was done: without a terminal, this command needs --yes\n");
+    assertThat(manager.ordered()).isZero();
+  }
+
+  @Test
+  void isDoneWhereTheTargetIsThePrimaryAlready() {
+    assertThat(run("switchover", "--to", "n2", "--yes")).isZero();
+    assertThat(out()).isEqualTo("n2 is already primary; nothing was done\n");
+    assertThat(manager.ordered()).isZero();
+  }
+
+  @Test
+  void anAbortIsAFailureWithItsReason() {
+    manager.endWith(Outcome.OUTCOME_ABORTED);
+    assertThat(run("switchover", "--to", "n1", "--yes")).isEqualTo(1);
+    assertThat(out()).isEqualTo("n2 -> n1: aborted: n2 did not stop in time\n");
+    assertThat(err()).contains("primacy explain");
+  }
+
+  @Test
+  void goesOnWithoutWhoDoesNotWaitAndSaysItsNumber() {
+    manager.endWith(Outcome.OUTCOME_UNDER_WAY);
+    assertThat(run("switchover", "--to", "n1", "--yes", "--wait", "0")).isEqualTo(4);
+    assertThat(err()).contains("operation 40 is still in progress");
+  }
+
+  @Test
+  void aRefusalIsOneLine() {
+    manager.refuse(Refusal.Reason.UNKNOWN_NODE, "no node 'n9' in orders; known: [n1, n2, n3]");
+    assertThat(run("switchover", "--to", "n9", "--yes")).isEqualTo(1);
+    assertThat(err()).hasLineCount(1).contains("no node 'n9'");
+  }
+
+  @Test
+  void waitsForATargetThatIsAboutToStream() throws Exception {
+    manager.hinder("n1 does not stream from the primary");
+    CompletableFuture<Integer> exit =
+        CompletableFuture.supplyAsync(
+            () -> run("switchover", "--to", "n1", "--yes"), Thread::startVirtualThread);
+    await().until(() -> manager.lastRequest().contains("from: \"n2\""));
+
+    manager.hinder("");
+
+    assertThat(exit.get()).isZero();
+    assertThat(err()).contains("waiting for up to 60 s: n1 does not stream");
+    assertThat(manager.ordered()).isEqualTo(1);
+  }
+}

@@ -1,0 +1,65 @@
+package dev.primacy.cli.inspect;
+
+import dev.primacy.cli.command.CommandFixture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+
+import dev.primacy.api.v1.ManagerRole;
+import dev.primacy.api.v1.ManagerStatus;
+import dev.primacy.api.v1.StatusResponse;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+final class CheckCommandTest extends CommandFixture {
+
+  @Test
+  void failsIfThereIsAProblem() {
+    assertThat(run("check")).isEqualTo(1);
+    assertThat(out()).contains("problem  ").contains("ok       ");
+    assertThat(err()).contains("for the state of each node: primacy status");
+  }
+
+  @Test
+  void printsOnlyProblemsForCron() {
+    assertThat(run("check", "--quiet")).isEqualTo(1);
+    assertThat(out()).contains("problem  ").doesNotContain("ok       ");
+    assertThat(err()).isEmpty();
+  }
+
+  @Test
+  void waitsUntilTheProblemHasGone() {
+    CompletableFuture<Integer> exit =
+        CompletableFuture.supplyAsync(() -> run("check", "orders", "--wait", "60"));
+    // The first request of each check looks for the leader, and names no cluster.
+    await().until(() -> manager.lastRequest().contains("orders"));
+    manager.tell(
+        StatusResponse.newBuilder()
+            .setAnsweredBy("m1")
+            .addManagers(
+                ManagerStatus.newBuilder().setId("m1").setRole(ManagerRole.MANAGER_ROLE_LEADER))
+            .build());
+    assertThat(exit.join()).as(this::out).isZero();
+    assertThat(out()).doesNotContain("problem");
+  }
+
+  @Test
+  void printsTheProblemsOnceWhenTheWaitEnds() {
+    assertThat(run("check", "--wait", "1")).isEqualTo(1);
+    assertThat(out().lines()).isNotEmpty().doesNotHaveDuplicates();
+    assertThat(err()).containsOnlyOnce("waiting up to 1 s: ");
+  }
+
+  @Test
+  void waitsForAManagerButNotAfterAMistake() {
+    long begun = System.nanoTime();
+    assertThat(run("check", "--wait", "3", "--timeout", "1", "--managers", "127.0.0.1:1"))
+        .isEqualTo(3);
+    assertThat(Duration.ofNanos(System.nanoTime() - begun)).isGreaterThan(Duration.ofSeconds(3));
+    assertTimeoutPreemptively(
+        Duration.ofMinutes(1),
+        () -> assertThat(run("check", "--wait", "3600", "--managers", "?")).isEqualTo(2));
+    assertThat(run("check", "--wait", "-1")).isEqualTo(2);
+  }
+}

@@ -1,0 +1,16 @@
+package dev.primacy.cli.playground;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+final class LocalOptionsTest {
+
+  @Test
+  void withoutPostgresqlTheMessageNamesTheCommandThatInstallsIt() {
+    assertThat(LocalOptions.missing())
+        .hasMessageContaining("PostgreSQL 13 or newer is missing")
+        .hasMessageContaining("sudo apt-get install postgresql")
+        .hasMessageContaining("--bin-dir");
+  }
+}

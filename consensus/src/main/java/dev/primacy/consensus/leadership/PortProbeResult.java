@@ -1,0 +1,31 @@
+package dev.primacy.consensus.leadership;
+
+import dev.primacy.consensus.Member;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+
+/** The result of trying to connect to a member's Raft port. */
+public enum PortProbeResult {
+  /** Accepted: the process exists. It may hang, since the kernel accepts connections for it. */
+  OPEN,
+  /** Refused: the host is up, but no process listens. */
+  SHUT,
+  /** Any other result, such as a host, network or name that does not answer. It proves nothing. */
+  SILENT;
+
+  private static final int MILLIS = 200;
+
+  public static PortProbeResult of(Member member) {
+    try (Socket socket = new Socket()) {
+      socket.connect(new InetSocketAddress(member.host(), member.port()), MILLIS);
+      return OPEN;
+    } catch (ConnectException e) {
+      // Within this short timeout, the operating system reports this error only for a refusal.
+      return SHUT;
+    } catch (IOException e) {
+      return SILENT;
+    }
+  }
+}

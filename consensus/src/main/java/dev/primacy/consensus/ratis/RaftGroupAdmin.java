@@ -1,0 +1,142 @@
+package dev.primacy.consensus.ratis;
+
+import dev.primacy.consensus.Member;
+import dev.primacy.consensus.GroupChangeResult;
+import dev.primacy.core.id.ManagerId;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.SetConfigurationRequest;
+import org.apache.ratis.protocol.TransferLeadershipRequest;
+import org.apache.ratis.server.RaftServer;
+
+/** Changes the members of the Raft group, or its leader, by Ratis' own procedures. */
+final class RaftGroupAdmin {
+
+  /**
+   * Ratis gives up on a new member after ten seconds of silence, but a long log takes longer to
+   * copy.
+   */
+  private static final long FOR_MEMBERS_SECONDS = 30;
+
+  private static final long FOR_TRANSFER_SECONDS = 2;
+
+  /**
+   * The longest time for which the leader takes no entries. A successful transfer needs a tenth of
+   * it.
+   */
+  private static final long STEPPING_DOWN_MILLIS = 500;
+
+  private final ClientId client = ClientId.randomId();
+  private final AtomicLong calls = new AtomicLong();
+  private final RaftServer server;
+  private final RaftGroupId group;
+
+  RaftGroupAdmin(RaftServer server, RaftGroupId group) {
+    this.server = server;
+    this.group = group;
+  }
+
+  /**
+   * The leader stops taking entries, waits until the other member has all of them, and tells it to
+   * stand for election.
+   */
+  CompletionStage<GroupChangeResult> transferLeadership(ManagerId manager) {
+    try {
+      Optional<RaftPeerId> to =
+          members().stream()
+              .map(RaftPeer::getId)
+              .filter(peer -> Member.manager(peer).equals(manager))
+              .findFirst();
+      if (to.isEmpty()) {
+        return failed(manager + " is not in the group");
+      }
+      TransferLeadershipRequest request =
+          new TransferLeadershipRequest(
+              client,
+              server.getId(),
+              group,
+              calls.incrementAndGet(),
+              to.get(),
+              STEPPING_DOWN_MILLIS);
+      return within(FOR_TRANSFER_SECONDS, server.transferLeadershipAsync(request));
+    } catch (IOException | RuntimeException e) {
+      return failed(e.toString()); // Ratis also throws while it closes
+    }
+  }
+
+  /**
+   * Adds {@code newcomer} and removes every earlier incarnation of the same manager. The leader
+   * first copies its log to it. Only then do the old and the new members agree that it votes.
+   */
+  CompletionStage<GroupChangeResult> add(Member newcomer) {
+    return change(newcomer.id(), Optional.of(newcomer));
+  }
+
+  /** Removes every incarnation of the manager. */
+  CompletionStage<GroupChangeResult> remove(ManagerId manager) {
+    return change(manager, Optional.empty());
+  }
+
+  private CompletionStage<GroupChangeResult> change(ManagerId manager, Optional<Member> newcomer) {
+    try {
+      List<RaftPeer> current = members();
+      List<RaftPeer> next = new ArrayList<>(current);
+      next.removeIf(peer -> Member.manager(peer.getId()).equals(manager));
+      newcomer.map(Member::peer).ifPresent(next::add);
+      return within(FOR_MEMBERS_SECONDS, server.setConfigurationAsync(request(current, next)));
+    } catch (IOException | RuntimeException e) {
+      return failed(e.toString()); // Ratis also throws while it closes
+    }
+  }
+
+  private List<RaftPeer> members() throws IOException {
+    return List.copyOf(server.getDivision(group).getRaftConf().getCurrentPeers());
+  }
+
+  /** Ratis makes the change only if the group's members are still {@code current}. */
+  private SetConfigurationRequest request(List<RaftPeer> current, List<RaftPeer> next) {
+    return new SetConfigurationRequest(
+        client,
+        server.getId(),
+        group,
+        calls.incrementAndGet(),
+        SetConfigurationRequest.Arguments.newBuilder()
+            .setServersInCurrentConf(current)
+            .setServersInNewConf(next)
+            .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
+            .build());
+  }
+
+  private static GroupChangeResult read(RaftClientReply reply, Throwable failure) {
+    if (failure != null) {
+      return new GroupChangeResult.Failed(failure.toString());
+    }
+    return reply.isSuccess()
+        ? new GroupChangeResult.Done()
+        : new GroupChangeResult.Failed(String.valueOf(reply.getException()));
+  }
+
+  private static CompletionStage<GroupChangeResult> within(
+      long seconds, CompletableFuture<RaftClientReply> reply) {
+    return reply
+        .handle(RaftGroupAdmin::read)
+        .completeOnTimeout(
+            new GroupChangeResult.Failed("no answer in time"), seconds, TimeUnit.SECONDS)
+        .minimalCompletionStage();
+  }
+
+  private static CompletionStage<GroupChangeResult> failed(String reason) {
+    return CompletableFuture.completedStage(new GroupChangeResult.Failed(reason));
+  }
+}

@@ -1,0 +1,269 @@
+package dev.primacy.consensus.ratis;
+
+import dev.primacy.consensus.SubmissionResult;
+import dev.primacy.consensus.leadership.LeaderCrashCheckClient;
+import dev.primacy.consensus.ReplicatedLog;
+import dev.primacy.consensus.StateMachineCodec;
+import dev.primacy.consensus.LogListener;
+import dev.primacy.consensus.transport.LeaderCrashCheckService;
+import dev.primacy.consensus.leadership.LeaderCrashDetector;
+import dev.primacy.consensus.ReplicatedStateMachine;
+import dev.primacy.consensus.LogStatus;
+import dev.primacy.consensus.Member;
+import dev.primacy.consensus.GroupChangeResult;
+import dev.primacy.consensus.AppliedState;
+import dev.primacy.consensus.storage.RaftDirectory;
+import dev.primacy.consensus.transport.RaftPortLimiter;
+import dev.primacy.consensus.leadership.KnownLeader;
+import dev.primacy.consensus.transport.RaftPortSecurity;
+import dev.primacy.consensus.SubmissionResult.Proof;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.tls.TlsFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.Thread.UncaughtExceptionHandler;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.storage.RaftStorage.StartupOption;
+import org.apache.ratis.util.ExitUtils;
+
+/** The replicated log, implemented with Apache Ratis: one server and one group in one directory. */
+public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
+
+  private static final long EVERY_MILLIS = 1_000;
+  private static final int HANDSHAKE_SECONDS = 5;
+
+  private final RaftDirectory directory;
+  private final StateMachineCodec<E, S, R> entries;
+  private final RaftEvents<S> events;
+  private final RatisStateMachine<E, S, R> replicated;
+  private final LeaderCrashDetector leaders;
+  private final RaftServer server;
+  private final EntrySubmitter submissions;
+  private final LeadershipConfirmer confirmations;
+  private final RaftGroupAdmin admin;
+
+  // A Ratis server that fails by itself reports nothing, so it is checked regularly. Each of the
+  // two
+  // checks has a thread, because a stalled disk blocks one of them.
+  private final ScheduledExecutorService checks =
+      Executors.newScheduledThreadPool(
+          2, Thread.ofPlatform().name("log-check-", 1).daemon().factory());
+
+  private RatisLog(
+      RaftDirectory directory,
+      ReplicatedStateMachine<E, S, R> machine,
+      Optional<TlsFiles> tls,
+      MemberTestHooks around)
+      throws IOException {
+    this.directory = directory;
+    entries = new StateMachineCodec<>(machine);
+    events = new RaftEvents<>(directory.self().id().name());
+    replicated = new RatisStateMachine<>(machine, events, this::compareAmongManagers);
+    leaders =
+        new LeaderCrashDetector(
+            directory.self().id().name(),
+            new KnownLeader(this::server, directory.group().getGroupId()),
+            around::door,
+            new LeaderCrashCheckClient(tls));
+    server = build(directory, replicated, leaders, tls, around);
+    submissions = new EntrySubmitter(server, directory.group().getGroupId(), events);
+    confirmations = new LeadershipConfirmer(() -> submissions.submit(entries.confirmation()));
+    admin = new RaftGroupAdmin(server, directory.group().getGroupId());
+  }
+
+  /**
+   * Joins the group of {@code directory}. Closing the log also closes the directory.
+   *
+   * @param tls this manager's certificate; other members then need one as well
+   * @throws IOException if the address cannot be bound or the data on disk cannot be used
+   */
+  public static <E, S, R> RatisLog<E, S, R> open(
+      RaftDirectory directory, ReplicatedStateMachine<E, S, R> machine, Optional<TlsFiles> tls)
+      throws IOException {
+    return open(directory, machine, tls, new MemberTestHooks() {});
+  }
+
+  public static <E, S, R> RatisLog<E, S, R> open(
+      RaftDirectory directory,
+      ReplicatedStateMachine<E, S, R> machine,
+      Optional<TlsFiles> tls,
+      MemberTestHooks around)
+      throws IOException {
+    keepRatisFromExiting();
+    RatisLog<E, S, R> log = create(directory, machine, tls, around);
+    try {
+      log.server.start();
+      directory.formed();
+      log.repeat(EVERY_MILLIS, log::look);
+      StalledLeader stalls = new StalledLeader(log.server, directory.group(), log.admin);
+      log.repeat(StalledDisk.EVERY_MILLIS, stalls::check);
+      return log;
+    } catch (IOException | RuntimeException e) {
+      log.close();
+      throw new IOException(
+          "%s cannot take part in the group: %s".formatted(directory.self(), rootOf(e)), e);
+    }
+  }
+
+  private static <E, S, R> RatisLog<E, S, R> create(
+      RaftDirectory directory,
+      ReplicatedStateMachine<E, S, R> machine,
+      Optional<TlsFiles> tls,
+      MemberTestHooks around)
+      throws IOException {
+    try {
+      return new RatisLog<>(directory, machine, tls, around);
+    } catch (IOException | RuntimeException e) {
+      directory.close();
+      throw e;
+    }
+  }
+
+  /**
+   * Stops Ratis from ending the process, for example when its port is taken. The caller could not
+   * report the reason then.
+   */
+  private static void keepRatisFromExiting() {
+    UncaughtExceptionHandler before = Thread.getDefaultUncaughtExceptionHandler();
+    ExitUtils.disableSystemExit();
+    // The call above also installs a handler that ends the process at any thread's uncaught
+    // exception.
+    Thread.setDefaultUncaughtExceptionHandler(before);
+  }
+
+  private static Throwable rootOf(Throwable e) {
+    Throwable cause = e.getCause();
+    return cause == null ? e : rootOf(cause);
+  }
+
+  private static RaftServer build(
+      RaftDirectory directory,
+      RatisStateMachine<?, ?, ?> replicated,
+      LeaderCrashDetector leaders,
+      Optional<TlsFiles> tls,
+      MemberTestHooks around)
+      throws IOException {
+    Parameters parameters = new Parameters();
+    tls.ifPresent(own -> GrpcConfigKeys.TLS.setConf(parameters, RaftPortSecurity.among(own)));
+    GrpcConfigKeys.Server.setServicesCustomizer(
+        parameters,
+        (services, types) -> {
+          services
+              .channelFactory(RaftPortLimiter::listener)
+              .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
+              .addTransportFilter(leaders)
+              .addService(LeaderCrashCheckService.service(leaders::testify));
+          around.interceptors().forEach(services::intercept);
+          return services.intercept(
+              new RaftPortSecurity.CallFilter()); // the last one is called first
+        });
+    return RaftServer.newBuilder()
+        .setServerId(RaftPeerId.valueOf(directory.self().peerId()))
+        .setGroup(directory.group())
+        .setOption(StartupOption.RECOVER)
+        .setProperties(around.properties(directory.settings()))
+        .setParameters(parameters)
+        .setStateMachine(replicated)
+        .build();
+  }
+
+  @Override
+  public CompletionStage<SubmissionResult<R>> submit(E command, long term) {
+    return submissions.submit(entries.command(command, term));
+  }
+
+  @Override
+  public CompletionStage<SubmissionResult<Proof>> confirmLeadership() {
+    return confirmations.ask();
+  }
+
+  @Override
+  public CompletionStage<GroupChangeResult> handOver(ManagerId to) {
+    return admin.transferLeadership(to);
+  }
+
+  @Override
+  public CompletionStage<GroupChangeResult> add(Member newcomer) {
+    return admin.add(newcomer);
+  }
+
+  @Override
+  public CompletionStage<GroupChangeResult> remove(ManagerId manager) {
+    return admin.remove(manager);
+  }
+
+  private void compareAmongManagers(AppliedState.Checkpoint checkpoint) {
+    // If this entry is lost, the next one follows a hundred entries later, and no caller waits for
+    // it.
+    submissions.submit(entries.stateHash(checkpoint));
+  }
+
+  @Override
+  public Published<S> published() {
+    return replicated.published();
+  }
+
+  @Override
+  public void addListener(LogListener<S> listener) {
+    events.join(listener);
+  }
+
+  @Override
+  public LogStatus status() {
+    return RatisStatusReader.read(server, directory.group());
+  }
+
+  private void repeat(long everyMillis, Runnable check) {
+    var _ = checks.scheduleWithFixedDelay(check, everyMillis, everyMillis, TimeUnit.MILLISECONDS);
+  }
+
+  private void look() {
+    try {
+      RaftServer.Division division = server.getDivision(directory.group().getGroupId());
+      DivisionInfo info = division.getInfo();
+      if (!RatisStatusReader.isAlive(server, info)) {
+        events.fail("the Raft division is " + info.getLifeCycleState());
+        return;
+      }
+      events.correct(() -> RatisStatusReader.ledTerm(info));
+      events.leader(Optional.ofNullable(info.getLeaderId()).map(Member::manager));
+      directory.mark(
+          Math.min(
+              division.getRaftLog().getLastCommittedIndex(),
+              division.getRaftLog().getFlushIndex()));
+      leaders.keepReady();
+    } catch (IOException | RuntimeException e) {
+      // A closed division throws exceptions. A division that cannot be checked is not trusted
+      // either.
+      events.fail("cannot read the state of the Raft division: " + e);
+    }
+  }
+
+  public RaftServer server() {
+    return server;
+  }
+
+  @Override
+  public void close() {
+    events.close();
+    checks.shutdownNow();
+    leaders.close();
+    submissions.close();
+    try {
+      server.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } finally {
+      directory.close();
+    }
+  }
+}

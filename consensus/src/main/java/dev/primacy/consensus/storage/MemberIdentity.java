@@ -1,0 +1,137 @@
+package dev.primacy.consensus.storage;
+
+import dev.primacy.consensus.Member;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.os.DurableFiles;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Properties;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
+
+/**
+ * Names the Raft member and the Raft group to which a manager's directory belongs. Its file lies
+ * outside Ratis' own directory, so that it survives the loss of that directory.
+ *
+ * @param members the group's first members, if this member took part in the bootstrap; empty for a
+ *     member that joined later. Ratis' own files hold later changes
+ * @param stage whether Ratis' directory has ever been complete
+ */
+public record MemberIdentity(Member self, UUID group, List<Member> members, Stage stage) {
+
+  private static final String FORMAT = "1";
+
+  /** How far the first start of this member has come. */
+  enum Stage {
+    FORMING,
+    FORMED
+  }
+
+  public MemberIdentity {
+    members = List.copyOf(members);
+  }
+
+  /**
+   * Creates the identity of a member that bootstraps a group. All members compute the same group id
+   * from the same configuration.
+   *
+   * @param founding a number that all first members know and that no other bootstrap used. It keeps
+   *     out a member that returns from an earlier group with the same configuration
+   */
+  static MemberIdentity founding(Member self, List<Member> members, long founding) {
+    String all =
+        members.stream()
+            .sorted(Comparator.comparing(Member::peerId))
+            .map(Member::toString)
+            .collect(Collectors.joining(","));
+    UUID group = UUID.nameUUIDFromBytes(("primacy " + founding + " " + all).getBytes(UTF_8));
+    return new MemberIdentity(self, group, members, Stage.FORMING);
+  }
+
+  /** Creates the identity of a member that joins an existing group. */
+  static MemberIdentity joining(Member self, UUID group) {
+    return new MemberIdentity(self, group, List.of(), Stage.FORMING);
+  }
+
+  MemberIdentity formed() {
+    return new MemberIdentity(self, group, members, Stage.FORMED);
+  }
+
+  public RaftGroup raftGroup() {
+    return RaftGroup.valueOf(
+        RaftGroupId.valueOf(group), members.stream().map(Member::peer).toList());
+  }
+
+  void write(Path file) throws IOException {
+    StringBuilder text = new StringBuilder();
+    text.append(
+        "# The manager that owns this directory. Never start a copy of the directory elsewhere.\n");
+    line(text, "format", FORMAT);
+    line(text, "manager", self.id().name());
+    line(text, "incarnation", self.incarnation());
+    line(text, "address", self.address());
+    line(text, "api", self.api());
+    line(text, "group", group);
+    line(text, "stage", stage);
+    line(text, "members", members.size());
+    for (int i = 0; i < members.size(); i++) {
+      line(text, "member." + i + ".id", members.get(i).id());
+      line(text, "member." + i + ".incarnation", members.get(i).incarnation());
+      line(text, "member." + i + ".address", members.get(i).address());
+      line(text, "member." + i + ".api", members.get(i).api());
+    }
+    DurableFiles.write(file, text.toString());
+  }
+
+  private static void line(StringBuilder text, String key, Object value) {
+    text.append(key).append('=').append(value).append('\n');
+  }
+
+  static MemberIdentity read(Path file) throws IOException {
+    Properties lines = new Properties();
+    lines.load(new StringReader(Files.readString(file)));
+    if (!FORMAT.equals(lines.getProperty("format"))) {
+      throw new IOException(
+          "format " + lines.getProperty("format") + " of " + file + " is unknown");
+    }
+    try {
+      List<Member> members = new ArrayList<>();
+      int count = Integer.parseInt(need(lines, "members"));
+      for (int i = 0; i < count; i++) {
+        members.add(member(lines, "member." + i + ".id", "member." + i + "."));
+      }
+      return new MemberIdentity(
+          member(lines, "manager", ""),
+          UUID.fromString(need(lines, "group")),
+          members,
+          Stage.valueOf(need(lines, "stage")));
+    } catch (IllegalArgumentException e) {
+      throw new IOException(file + " is damaged: " + e.getMessage(), e);
+    }
+  }
+
+  private static Member member(Properties lines, String idKey, String prefix) {
+    return new Member(
+        new ManagerId(need(lines, idKey)),
+        Long.parseLong(need(lines, prefix + "incarnation")),
+        need(lines, prefix + "address"),
+        lines.getProperty(prefix + "api", "")); // an older build did not write it
+  }
+
+  private static String need(Properties lines, String key) {
+    String value = lines.getProperty(key);
+    if (value == null) {
+      throw new IllegalArgumentException("no " + key);
+    }
+    return value;
+  }
+}

@@ -1,0 +1,263 @@
+package dev.primacy.consensus.storage;
+
+import dev.primacy.consensus.Member;
+import dev.primacy.consensus.Trees;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.primacy.consensus.storage.RaftDirectory.Opening;
+import dev.primacy.consensus.storage.RaftDirectory.Opening.Lost;
+import dev.primacy.consensus.storage.RaftDirectory.Opening.Ready;
+import dev.primacy.consensus.storage.RaftDirectory.Opening.Refused;
+import dev.primacy.core.id.ManagerId;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class RaftDirectoryTest {
+
+  @TempDir private static Path lived;
+  private static TestGroup livedGroup;
+
+  @TempDir private Path root;
+  private TestGroup group;
+
+  /** Starts the one member, commits something, and stops it again. */
+  @BeforeAll
+  static void aMemberThatHasLived() throws IOException {
+    livedGroup = TestGroup.of(lived, 1);
+    livedGroup.start("m1");
+    livedGroup.add(1);
+    await()
+        .atMost(TestGroup.PATIENCE)
+        .until(() -> Files.exists(livedGroup.directory("m1").resolve("mark")));
+    livedGroup.close();
+  }
+
+  @BeforeEach
+  void itsGroupElsewhere() {
+    group = livedGroup.movedTo(root);
+  }
+
+  @AfterEach
+  void stopAll() {
+    group.close();
+  }
+
+  @Test
+  void anEmptyDirectoryIsNeverMadeIntoAMemberByItself() throws IOException {
+    assertThat(group.recover("m1")).isInstanceOf(Lost.class);
+    assertThat(group.directory("m1")).doesNotExist();
+  }
+
+  @Test
+  void aBootstrappedDirectoryIsRecoveredFromThenOn() throws IOException {
+    liveOnce();
+
+    assertReady(group.recover("m1"));
+  }
+
+  @Test
+  void aBootstrapHappensOnce() throws IOException {
+    liveOnce();
+
+    assertRefused(group.bootstrap("m1"), "already");
+  }
+
+  @Test
+  void anInterruptedBootstrapGoesOn() throws IOException {
+    assertThat(RaftDirectory.isUnused(group.directory("m1"))).isTrue();
+    assertReady(group.bootstrap("m1"));
+
+    assertThat(RaftDirectory.isUnused(group.directory("m1"))).isFalse();
+    assertReady(group.recover("m1"));
+    assertReady(group.bootstrap("m1"));
+  }
+
+  @Test
+  void aDamagedIdentityLetsGoOfTheDirectory() throws IOException {
+    assertReady(group.bootstrap("m1"));
+    Path identity = group.directory("m1").resolve("identity");
+    String whole = Files.readString(identity);
+    Files.writeString(identity, whole.substring(0, whole.length() / 2));
+    assertThatThrownBy(() -> group.recover("m1")).isInstanceOf(IOException.class);
+
+    Files.writeString(identity, whole);
+    assertReady(group.recover("m1"));
+  }
+
+  @Test
+  void aWipedRaftDirectoryDoesNotVoteUnderItsOldName() throws IOException {
+    liveOnce();
+    Trees.delete(group.directory("m1").resolve("raft"));
+
+    assertLost(group.recover("m1"), "lost its vote");
+    assertRefused(group.bootstrap("m1"), "already");
+  }
+
+  @Test
+  void aMissingVoteIsRefused() throws IOException {
+    liveOnce();
+    Files.delete(group.raftFiles("m1").resolve("current").resolve("raft-meta"));
+
+    assertLost(group.recover("m1"), "lost its vote");
+  }
+
+  /** Ratis starts with an empty log here, although its entries were acknowledged. */
+  @Test
+  void aLogThatEndsBeforeWhatWasCommittedIsRefused() throws IOException {
+    liveOnce();
+    try (Stream<Path> files = Files.list(group.raftFiles("m1").resolve("current"))) {
+      for (Path file : files.filter(f -> f.getFileName().toString().startsWith("log_")).toList()) {
+        Files.delete(file);
+      }
+    }
+
+    assertLost(group.recover("m1"), "acknowledged entries are lost");
+  }
+
+  /** Torn as if by a power cut, but it was acknowledged: the disk lied. */
+  @Test
+  void aTornEntryThatWasCommittedIsNotCutOff() throws IOException {
+    liveOnce();
+    long committed = Long.parseLong(Files.readString(group.directory("m1").resolve("mark")));
+    OpenSegment segment = OpenSegment.in(group.raftFiles("m1"));
+    byte[] torn = segment.bytes();
+    Arrays.fill(torn, segment.offsetOf(committed) + 3, torn.length, (byte) 0);
+    Files.write(segment.file(), torn);
+
+    assertLost(group.recover("m1"), "acknowledged entries are lost");
+    assertThat(segment.bytes()).isEqualTo(torn);
+  }
+
+  @Test
+  void theDirectoryOfAnotherManagerIsRefused() throws IOException {
+    liveOnce();
+
+    assertRefused(
+        RaftDirectory.recover(
+            group.directory("m1"), new ManagerId("m2"), group.member("m1").address()),
+        "belongs to manager m1");
+  }
+
+  @Test
+  void anotherAddressIsRefusedBecauseTheGroupWouldNotFindIt() throws IOException {
+    liveOnce();
+
+    assertLost(
+        RaftDirectory.recover(group.directory("m1"), new ManagerId("m1"), "127.0.0.1:1"),
+        "not at 127.0.0.1:1");
+  }
+
+  @Test
+  void raftFilesWithoutAnIdentityAreRefused() throws IOException {
+    liveOnce();
+    Files.delete(group.directory("m1").resolve("identity"));
+
+    assertLost(group.recover("m1"), "no identity file");
+    assertLost(group.bootstrap("m1"), "no identity file");
+  }
+
+  @Test
+  void aDirectoryInUseIsRefused() throws IOException {
+    group.start("m1");
+
+    assertRefused(group.recover("m1"), "another process");
+    assertRefused(group.bootstrap("m1"), "another process");
+  }
+
+  @Test
+  void aRefusalLetsGoOfTheDirectory() throws IOException {
+    liveOnce();
+    assertRefused(group.bootstrap("m1"), "already");
+
+    assertReady(group.recover("m1"));
+  }
+
+  @Test
+  void everyFoundingMemberComputesTheSameGroup() {
+    Member one = Member.first(new ManagerId("m1"), "a:1", "a:2");
+    Member two = Member.first(new ManagerId("m2"), "b:1", "b:2");
+
+    assertThat(MemberIdentity.founding(one, List.of(one, two), 1).group())
+        .isEqualTo(MemberIdentity.founding(two, List.of(two, one), 1).group())
+        .isNotEqualTo(MemberIdentity.founding(one, List.of(one), 1).group());
+  }
+
+  /** A member that comes back from the first group would vote in the second. */
+  @Test
+  void aSecondFoundingMakesAnotherGroup() {
+    Member one = Member.first(new ManagerId("m1"), "a:1", "a:2");
+
+    assertThat(MemberIdentity.founding(one, List.of(one), 1).group())
+        .isNotEqualTo(MemberIdentity.founding(one, List.of(one), 2).group());
+  }
+
+  @Test
+  void whoeverJoinsAnewKeepsWhatItsFormerSelfLeft() throws IOException {
+    liveOnce();
+    Member anew = new Member(new ManagerId("m1"), 7, "127.0.0.1:1", "127.0.0.1:2");
+
+    assertReady(RaftDirectory.join(group.directory("m1"), anew, new UUID(1, 2)));
+
+    MemberIdentity joined = MemberIdentity.read(group.directory("m1").resolve("identity"));
+    assertThat(joined.self()).isEqualTo(anew);
+    assertThat(joined.members()).isEmpty();
+    Path kept = group.directory("m1").resolve("set-aside").resolve("1");
+    assertThat(kept.resolve("identity")).exists();
+    assertThat(kept.resolve("raft")).isDirectory();
+    assertReady(RaftDirectory.recover(group.directory("m1"), anew.id(), anew.address()));
+  }
+
+  @Test
+  void aDirectoryThatIsSetAsideIsUnused() throws IOException {
+    liveOnce();
+
+    assertThat(RaftDirectory.setAside(group.directory("m1"))).isTrue();
+
+    assertThat(RaftDirectory.isUnused(group.directory("m1"))).isTrue();
+    assertThat(group.directory("m1").resolve("set-aside").resolve("1").resolve("raft")).exists();
+  }
+
+  @Test
+  void aDirectoryInUseIsNotSetAside() throws IOException {
+    group.start("m1");
+
+    assertThat(RaftDirectory.setAside(group.directory("m1"))).isFalse();
+    assertThat(RaftDirectory.isUnused(group.directory("m1"))).isFalse();
+  }
+
+  private void liveOnce() throws IOException {
+    Trees.copy(livedGroup.directory("m1"), group.directory("m1"));
+  }
+
+  private static void assertReady(Opening opening) {
+    assertThat(opening).isInstanceOf(Ready.class);
+    ((Ready) opening).directory().close();
+  }
+
+  private static void assertLost(Opening opening, String reason) {
+    assertThat(opening)
+        .isInstanceOfSatisfying(Lost.class, lost -> assertThat(lost.reason()).contains(reason));
+  }
+
+  private static void assertRefused(Opening opening, String reason) {
+    assertThat(opening)
+        .isInstanceOfSatisfying(
+            Refused.class,
+            refused -> {
+              assertThat(refused.reason()).contains(reason);
+              assertThat(refused.fix()).isNotBlank();
+            });
+  }
+}

@@ -1,0 +1,426 @@
+package dev.primacy.core.candidate;
+
+import dev.primacy.core.view.ClusterView;
+import static dev.primacy.core.safeguard.Safeguard.ASYNC_FLOOR;
+import static dev.primacy.core.safeguard.Safeguard.COMPLETENESS_BEFORE_CHOICE;
+import static dev.primacy.core.safeguard.Safeguard.FENCE_BEFORE_CHOICE;
+import static dev.primacy.core.safeguard.Safeguard.PRIMARY_DATA_INTACT;
+import static dev.primacy.core.safeguard.Safeguard.PROVE_EVERY_EPOCH;
+import static dev.primacy.core.safeguard.Safeguard.PROVE_PENDING_RULES;
+import static dev.primacy.core.safeguard.Safeguard.REINSTATEMENT_NEEDS_MARKER;
+import static dev.primacy.core.safeguard.Safeguard.STANDBY_DATA_INTACT;
+import static dev.primacy.core.safeguard.Safeguard.STANDBY_HOLDS_ACKNOWLEDGED;
+import static dev.primacy.core.safeguard.Safeguard.UNUSED_GRANT_COUNTS;
+import static dev.primacy.core.safeguard.Safeguard.WAIT_FOR_LEASE_EXPIRY;
+
+import dev.primacy.core.evidence.Completeness;
+import dev.primacy.core.evidence.FencingEvidence;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.LoggedDurabilityRule.Floor;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.safeguard.Safeguards;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Checks whether there is enough evidence that one of the failover candidates can safely be
+ * promoted. It asks two questions about the last confirmed epoch, and about each choice since:
+ *
+ * <ul>
+ *   <li>{@linkplain #fences Fence}: is its primary unable to acknowledge any further commit?
+ *   <li>{@linkplain #completeness() Completeness}: does a candidate hold every commit that it has
+ *       acknowledged?
+ * </ul>
+ *
+ * <p>The fence keeps the set of acknowledged commits from growing, and completeness finds that set
+ * among the candidates. So the candidate with the most WAL has them all (I4, I5). Usually one
+ * quorum of detached standbys answers both questions: see {@link
+ * dev.primacy.core.durability.DurabilityRule}.
+ *
+ * <p>Neither answer replaces the other. Take primary a with the rule 1 of (b, c), where c cannot be
+ * reached. If a is known to be down, it is fenced, but its last commit may be on c alone. If b has
+ * all that a has written so far, it is complete, but a running a can commit more with c.
+ */
+public final class CandidateProof {
+
+  /** A distance in bytes that exceeds every loss that a policy allows. */
+  private static final long FAR = Long.MAX_VALUE;
+
+  private final ClusterView view;
+  private final List<FailoverCandidate> recruits;
+  private final List<Reign> reigns;
+  private final Safeguards safeguards;
+  private final OperatorEvidence statement;
+  private final boolean leaseAwaited;
+
+  /** Checks every primary epoch since the last confirmed one. */
+  public CandidateProof(ClusterView view, List<FailoverCandidate> candidates) {
+    this(view, candidates, true);
+  }
+
+  private CandidateProof(
+      ClusterView view, List<FailoverCandidate> candidates, boolean leaseAwaited) {
+    this.leaseAwaited = leaseAwaited;
+    this.view = view;
+    this.recruits = List.copyOf(candidates);
+    this.reigns = view.state().reigns();
+    this.safeguards = view.safeguards();
+    this.statement = OperatorEvidence.in(view);
+  }
+
+  /**
+   * Returns the fencing evidence against every earlier primary; empty if any is missing.
+   *
+   * <p>A node that was chosen but never confirmed needs a fence too: it may have been promoted
+   * unseen. A fence stays valid for all later epochs, because agents never take back a promise.
+   */
+  public Optional<List<FencingEvidence>> fences(Optional<NodeId> reinstated) {
+    List<FencingEvidence> fences = new ArrayList<>();
+    for (Reign reign : reigns) {
+      Optional<FencingEvidence> fence = fence(reign, reinstated);
+      if (fence.isEmpty() && safeguards.isOn(FENCE_BEFORE_CHOICE)) {
+        return Optional.empty();
+      }
+      fence.ifPresent(fences::add);
+    }
+    return Optional.of(fences);
+  }
+
+  /**
+   * Returns the evidence of completeness for every epoch and each of its durability rules; empty if
+   * any is missing.
+   *
+   * <p>The last epoch alone is not enough:
+   *
+   * <ol>
+   *   <li>In epoch 1, only b flushes a commit of a. Then a fails.
+   *   <li>Epoch 2 chooses b, with the rule 1 of (c). Then b fails before c has caught up.
+   *   <li>In epoch 3, c is a full quorum for epoch 2, but it lacks the commit of epoch 1.
+   * </ol>
+   */
+  public Optional<List<Completeness>> completeness() {
+    List<Completeness> proofs = new ArrayList<>();
+    List<Reign> asked =
+        safeguards.isOn(PROVE_EVERY_EPOCH)
+            ? reigns
+            : reigns.subList(reigns.size() - 1, reigns.size());
+    for (Reign reign : asked) {
+      Optional<List<Completeness>> proof = completeness(reign);
+      if (proof.isEmpty()) {
+        return Optional.empty();
+      }
+      proofs.addAll(proof.get());
+    }
+    return Optional.of(proofs);
+  }
+
+  private Optional<FencingEvidence> fence(Reign reign, Optional<NodeId> reinstated) {
+    if (reinstated.filter(reign.primary()::equals).isPresent()) {
+      return Optional.of(new FencingEvidence.SelfChosen(reign.epoch(), reign.primary()));
+    }
+    if (reign.fenced()) {
+      return Optional.of(new FencingEvidence.Earlier(reign.epoch(), reign.primary()));
+    }
+    List<FencingEvidence.Count> counts =
+        inEffect(reign).stream()
+            .filter(r -> !r.rule().isAsync())
+            .map(r -> recruited(r, reinstated))
+            .toList();
+    boolean quorum = counts.stream().allMatch(FencingEvidence.Count::suffices);
+    boolean alone = inEffect(reign).stream().anyMatch(r -> r.rule().isAsync());
+    if (quorum && !alone) {
+      return Optional.of(
+          new FencingEvidence.QuorumDetached(reign.epoch(), reign.primary(), counts));
+    }
+    if (isConfirmedDown(reign.primary())) {
+      return Optional.of(new FencingEvidence.AgentConfirmed(reign.epoch(), reign.primary()));
+    }
+    return quorum && isLeaseOver(reign.primary())
+        ? Optional.of(new FencingEvidence.LeaseExpired(reign.epoch(), reign.primary(), counts))
+        : statement.fence(reign);
+  }
+
+  /**
+   * Whether the node's lease has expired, so that its agent must have stopped the server. Only that
+   * agent knows whether it did. So the policy must allow leases, and the expiry does not count if
+   * another observer has just reached the server.
+   *
+   * <p>With W = 0, detaching standbys takes nothing from the primary. Until its lease expires, it
+   * may acknowledge commits that a successor would never receive.
+   */
+  private boolean isLeaseOver(NodeId node) {
+    if (view.state().policy().lease().isEmpty()) {
+      return false;
+    }
+    boolean awaited = leaseAwaited && isBegun() && safeguards.isOn(WAIT_FOR_LEASE_EXPIRY);
+    return awaited
+        ? view.isLeaseOver(node) && !OperatorEvidence.isSeenAlive(view, node)
+        : !view.judgement().reachedByOthers();
+  }
+
+  /** Whether all fencing evidence is there, except that a lease must still expire. */
+  boolean isWaitingForLease(Optional<NodeId> reinstated) {
+    return new CandidateProof(view, recruits, false).fences(reinstated).isPresent();
+  }
+
+  /**
+   * Whether the node's own agent confirms that its server can acknowledge nothing. The agent must
+   * have promised the newest epoch. The server must be dead, or a standby that receives no WAL.
+   */
+  private boolean isConfirmedDown(NodeId node) {
+    Optional<AgentReport> report =
+        view.report(node).filter(r -> r.hasPromised(view.state()) || !isBegun());
+    return report
+        .map(r ->
+            switch (r.server()) {
+              case ObservedServer.Down(boolean attached, _) -> !attached;
+              case ObservedServer.Standby s -> s.isDetached();
+              case ObservedServer.Absent _,
+                  ObservedServer.Unusable _,
+                  ObservedServer.Unresponsive _,
+                  ObservedServer.Primary _ ->
+                  false;
+            })
+        .orElse(false);
+  }
+
+  // Before BEGIN, the check only asks whether the evidence could be obtained.
+  private boolean isBegun() {
+    return view.state().reign().isEmpty();
+  }
+
+  private FencingEvidence.Count recruited(
+      LoggedDurabilityRule logged, Optional<NodeId> reinstated) {
+    List<NodeId> counted =
+        recruits.stream()
+            .filter(r -> !r.runningPrimary() && reinstated.filter(r.node()::equals).isEmpty())
+            .map(FailoverCandidate::node)
+            .filter(logged.rule()::names)
+            .toList();
+    return new FencingEvidence.Count(logged.number(), counted, logged.rule().candidatesNeeded());
+  }
+
+  private Optional<List<Completeness>> completeness(Reign reign) {
+    Optional<Completeness> whole =
+        later(reign).or(() -> ownPrimary(reign)).or(() -> finalPosition(reign));
+    if (whole.isPresent()) {
+      return Optional.of(List.of(whole.get()));
+    }
+    List<Completeness> proofs = new ArrayList<>();
+    for (LoggedDurabilityRule rule : inEffect(reign)) {
+      Optional<Completeness> proof = of(reign, rule);
+      if (proof.isEmpty()) {
+        return statement.loss(reign, recruits).map(List::of);
+      }
+      proofs.add(proof.get());
+    }
+    return Optional.of(proofs);
+  }
+
+  private Optional<Completeness> of(Reign reign, LoggedDurabilityRule rule) {
+    return rule.rule().isAsync() ? floor(reign, rule) : vouched(reign, rule);
+  }
+
+  /** Returns the durability rules for which evidence of completeness is missing. */
+  public List<Gap> gaps() {
+    List<Gap> gaps = new ArrayList<>();
+    for (Reign reign : reigns) {
+      if (completeness(reign).isEmpty()) {
+        for (LoggedDurabilityRule rule : inEffect(reign)) {
+          if (of(reign, rule).isEmpty()) {
+            gaps.add(new Gap(reign, rule, vouching(rule)));
+          }
+        }
+      }
+    }
+    return gaps;
+  }
+
+  /** A durability rule without evidence of completeness, and the standbys that count for it. */
+  public record Gap(Reign reign, LoggedDurabilityRule rule, List<NodeId> vouching) {}
+
+  /**
+   * Looks for evidence in later epochs. The node chosen for a later epoch held every commit of this
+   * one. WAL has no gaps, so the same is true of each candidate that has reached the position of
+   * that promotion, its timeline, or its epoch marker.
+   */
+  private Optional<Completeness> later(Reign reign) {
+    for (Reign later : reigns) {
+      if (later.epoch().compareTo(reign.epoch()) <= 0) {
+        continue;
+      }
+      for (FailoverCandidate r : recruits) {
+        // A reinstated primary keeps its timeline, so WAL on that timeline proves nothing.
+        if ((later.origin() == Reign.Origin.PROMOTED
+                || safeguards.isOff(REINSTATEMENT_NEEDS_MARKER))
+            && r.lineage().entered(r.end(), later.timeline())) {
+          return Optional.of(
+              new Completeness.LaterTimeline(reign.epoch(), later.epoch(), r.node()));
+        }
+        if (r.marker().equals(later.epoch())) {
+          return Optional.of(new Completeness.LaterMarker(reign.epoch(), later.epoch(), r.node()));
+        }
+        if (later.origin() == Reign.Origin.PROMOTED && r.lineage().holds(r.end(), later.start())) {
+          return Optional.of(
+              new Completeness.LaterPosition(reign.epoch(), later.epoch(), r.node()));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Optional<Completeness> ownPrimary(Reign reign) {
+    return recruits.stream()
+        .filter(r -> r.node().equals(reign.primary()))
+        .filter(r -> hasItsData(r.memory(), reign))
+        .findFirst()
+        .map(r -> new Completeness.OwnPrimary(reign.epoch(), r.node()));
+  }
+
+  /**
+   * Looks for evidence in the position at which the old primary stopped. Its agent reports that
+   * position and still has the same data. The position is final: the agent has promised the new epoch,
+   * so it does not start the server as a primary again.
+   */
+  private Optional<Completeness> finalPosition(Reign reign) {
+    Optional<Position> end =
+        view.report(reign.primary())
+            .filter(r -> r.hasPromised(view.state()) && isBegun())
+            .filter(r -> hasItsData(r.memory(), reign))
+            .flatMap(r ->
+                r.server() instanceof ObservedServer.Down(boolean attached, var last) && !attached
+                    ? last
+                    : Optional.empty())
+            .filter(p -> p.timeline().equals(reign.timeline()));
+    return end.flatMap(position ->
+        recruits.stream()
+            .filter(r -> r.lineage().holds(r.end(), position))
+            .findFirst()
+            .map(r -> new Completeness.FinalPosition(reign.epoch(), r.node(), position)));
+  }
+
+  /**
+   * A primary flushes each commit before it acknowledges it, so its own WAL is complete. That is no
+   * longer true once its data were rewound, cloned or restored.
+   */
+  private boolean hasItsData(AgentMemory primary, Reign reign) {
+    return primary.vouchesFor(reign.grant()) || safeguards.isOff(PRIMARY_DATA_INTACT);
+  }
+
+  /**
+   * Looks for R standbys of the rule, with {@code R + W > N}, that still hold what they
+   * acknowledged. A detached standby whose data were replaced counts for the fence, but not here.
+   */
+  private Optional<Completeness> vouched(Reign reign, LoggedDurabilityRule logged) {
+    FencingEvidence.Count count =
+        new FencingEvidence.Count(
+            logged.number(), vouching(logged), logged.rule().candidatesNeeded());
+    return count.suffices() || safeguards.isOff(COMPLETENESS_BEFORE_CHOICE)
+        ? Optional.of(new Completeness.VouchedFor(reign.epoch(), count))
+        : Optional.empty();
+  }
+
+  private List<NodeId> vouching(LoggedDurabilityRule logged) {
+    return logged.rule().syncStandbys().stream()
+        .filter(a -> recruits.stream().anyMatch(r -> r.node().equals(a.node()) && vouches(r, a)))
+        .map(SyncStandbyGrant::node)
+        .toList();
+  }
+
+  /**
+   * Looks for evidence under a rule with W = 0, where the policy accepts a limited loss (I6).
+   *
+   * <p>The limit applies only to commits made under that rule. Suppose commits up to 90 were
+   * synchronous, then W fell to 0, and the primary failed at 100. A candidate at 80 is within a
+   * limit of 50, but lacks commits that were promised to survive. So it must also hold the floor,
+   * 90.
+   */
+  private Optional<Completeness> floor(Reign reign, LoggedDurabilityRule logged) {
+    long bound = view.state().policy().lossBoundBytes();
+    if (!reign.equals(reigns.getLast()) || view.unseenBytes().isEmpty()) {
+      return Optional.empty();
+    }
+    long unseen = view.unseenBytes().getAsLong();
+    for (FailoverCandidate r : recruits) {
+      long distance = view.lastSampled().map(p -> distance(r, p)).orElse(FAR);
+      boolean holds = logged.floor().filter(f -> holdsFloor(r, f)).isPresent();
+      if (distance <= bound - unseen && (holds || safeguards.isOff(ASYNC_FLOOR))) {
+        return Optional.of(
+            new Completeness.FloorHeld(reign.epoch(), logged.number(), r.node(), distance, unseen));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static long distance(FailoverCandidate candidate, Position sampled) {
+    if (candidate.lineage().holds(candidate.end(), sampled)) {
+      return 0;
+    }
+    return candidate.common().timeline().equals(sampled.timeline())
+        ? sampled.lsn().bytesSince(candidate.common().lsn())
+        : FAR;
+  }
+
+  private static boolean holdsFloor(FailoverCandidate r, Floor floor) {
+    return switch (floor) {
+      case Floor.At(Position at) -> r.lineage().holds(r.end(), at);
+      case Floor.FirstWal(var timeline) -> r.lineage().entered(r.end(), timeline);
+      case Floor.Marker(var epoch) -> r.marker().equals(epoch);
+    };
+  }
+
+  /**
+   * Whether the candidate still holds all that was acknowledged under the grant. A grant that it
+   * never used counts too: it acknowledged nothing under it. Otherwise a primary that fails before
+   * its standbys have attached could not be replaced.
+   */
+  private boolean vouches(FailoverCandidate candidate, SyncStandbyGrant grant) {
+    boolean taken = grant.number() <= candidate.memory().token();
+    return (candidate.memory().vouchesFor(grant.number()) || safeguards.isOff(STANDBY_DATA_INTACT))
+        && (taken || safeguards.isOn(UNUSED_GRANT_COUNTS))
+        && (holdsAcknowledged(candidate, grant) || safeguards.isOff(STANDBY_HOLDS_ACKNOWLEDGED))
+        && (!isBegun() || !hasLostChosenWal(candidate, grant));
+  }
+
+  /**
+   * Whether the candidate was chosen after the grant, with more WAL than it has now. The log shows
+   * that even to a manager that has just started.
+   */
+  private boolean hasLostChosenWal(FailoverCandidate candidate, SyncStandbyGrant grant) {
+    return reigns.stream()
+        .filter(r -> r.origin() == Reign.Origin.PROMOTED && r.primary().equals(candidate.node()))
+        .filter(r -> grant.number() < r.grant())
+        .anyMatch(r -> !candidate.lineage().holds(candidate.end(), r.start()));
+  }
+
+  /**
+   * Whether the candidate holds all WAL that was acknowledged under the grant. Another program may
+   * have used the standby's name and acknowledged WAL that the standby lacks.
+   */
+  private boolean holdsAcknowledged(FailoverCandidate candidate, SyncStandbyGrant grant) {
+    Position furthest = view.acknowledged().get(grant);
+    // Before BEGIN, a standby's last report may be older than its last acknowledgement.
+    return furthest == null || !isBegun() || candidate.lineage().holds(candidate.end(), furthest);
+  }
+
+  /**
+   * Returns every rule by which the primary may have acknowledged a commit. It may have loaded a
+   * pending rule without any manager knowing. If 1 of (b) is active and 1 of (b, c) is pending, a
+   * commit may be on c alone, so b is not enough.
+   */
+  private List<LoggedDurabilityRule> inEffect(Reign reign) {
+    // The marker is written after the primary epoch's rule has replaced those of earlier primary epochs.
+    boolean marked = recruits.stream().anyMatch(r -> r.marker().equals(reign.epoch()));
+    return reign.rulesToProve(marked ? List.of(reign) : reigns).stream()
+        .filter(r ->
+            safeguards.isOn(PROVE_PENDING_RULES) || r.stage() == LoggedDurabilityRule.Stage.ACTIVE)
+        .toList();
+  }
+}

@@ -1,0 +1,89 @@
+package dev.primacy.core.candidate;
+
+import static dev.primacy.core.safeguard.Safeguard.CHOOSE_HIGHEST_POSITION;
+
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.evidence.Ranked;
+import dev.primacy.core.evidence.Ranked.Standing;
+import dev.primacy.core.safeguard.Safeguards;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Ranks the failover candidates: first by how much of the cluster's WAL they hold, then by how
+ * suitable they are.
+ *
+ * <p>Only a candidate that holds the most of the cluster's own WAL may be chosen. The evidence says
+ * that the candidates together hold every acknowledged commit, so that candidate holds them all.
+ *
+ * <p>Ties are broken in this order: the preferred node; more WAL from a promotion by hand, because
+ * other nodes may have acknowledged it; the operator's promotion class; the shorter replay backlog;
+ * the name. So every manager computes the same ranking (I13).
+ */
+public record CandidateRanking(Optional<FailoverCandidate> best, List<Ranked> ranking) {
+
+  /**
+   * @param preferred the node that wins a tie, such as the target of a switchover
+   */
+  public static CandidateRanking of(
+      ClusterState state,
+      List<FailoverCandidate> candidates,
+      Optional<NodeId> preferred,
+      Safeguards safeguards) {
+    Comparator<FailoverCandidate> completeness =
+        safeguards.isOn(CHOOSE_HIGHEST_POSITION)
+            ? Comparator.comparing(FailoverCandidate::common).reversed()
+            : Comparator.comparing(FailoverCandidate::common);
+    Comparator<FailoverCandidate> order =
+        completeness
+            .thenComparing(r -> preferred.filter(r.node()::equals).isEmpty())
+            .thenComparing(Comparator.comparing(FailoverCandidate::end).reversed())
+            .thenComparing(r -> promotion(state, r.node()))
+            .thenComparingLong(r -> r.end().lsn().bytesSince(r.replayed()))
+            .thenComparing(FailoverCandidate::node);
+    List<FailoverCandidate> sorted = candidates.stream().sorted(order).toList();
+    Optional<FailoverCandidate> best =
+        sorted.stream()
+            .filter(r -> r.common().equals(sorted.getFirst().common()))
+            .filter(r -> promotion(state, r.node()) != PromotionPriority.MUST_NOT)
+            .findFirst();
+    List<Ranked> ranking = new ArrayList<>();
+    for (FailoverCandidate r : sorted) {
+      ranking.add(new Ranked(r.node(), r.end(), standing(state, r, best, sorted.getFirst())));
+    }
+    return new CandidateRanking(best, ranking);
+  }
+
+  private static Standing standing(
+      ClusterState state,
+      FailoverCandidate r,
+      Optional<FailoverCandidate> best,
+      FailoverCandidate highest) {
+    if (best.filter(r::equals).isPresent()) {
+      return Standing.CHOSEN;
+    }
+    if (r.common().isBefore(highest.common())) {
+      return Standing.BEHIND;
+    }
+    PromotionPriority priority = promotion(state, r.node());
+    if (priority == PromotionPriority.MUST_NOT) {
+      return Standing.EXCLUDED;
+    }
+    return best.filter(b -> promotion(state, b.node()) == priority && b.backlog() < r.backlog())
+            .isPresent()
+        ? Standing.MORE_TO_REPLAY
+        : Standing.EQUAL;
+  }
+
+  private static PromotionPriority promotion(ClusterState state, NodeId node) {
+    return state
+        .nodes()
+        .find(node)
+        .map(n -> n.settings().promotion())
+        .orElse(PromotionPriority.NEUTRAL);
+  }
+}

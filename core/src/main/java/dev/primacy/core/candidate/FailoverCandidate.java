@@ -1,0 +1,164 @@
+package dev.primacy.core.candidate;
+
+import dev.primacy.core.view.ClusterView;
+import static dev.primacy.core.safeguard.Safeguard.DETACH_BEFORE_COUNTING;
+
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A standby that may be promoted in the new epoch. It has promised that epoch, receives no more
+ * WAL, and has reported both. So the end of its WAL is final.
+ *
+ * @param end where its WAL ends, on {@code lineage}
+ * @param common where its WAL ends on the history that the log knows; WAL written after a promotion
+ *     by hand comes after that
+ * @param runningPrimary whether it is the old primary, still running and bound to the new epoch;
+ *     such a node can only be reinstated
+ */
+public record FailoverCandidate(
+    NodeId node,
+    Position end,
+    Position common,
+    Lineage lineage,
+    Lsn replayed,
+    Epoch marker,
+    AgentMemory memory,
+    boolean fsync,
+    boolean runningPrimary) {
+
+  /**
+   * Returns the nodes that have detached and promised the new epoch under this BEGIN.
+   *
+   * <p>A position that was read earlier is only a lower bound. Under 1 of (b, c), suppose b reports
+   * 80 and c reports 70 while they still stream. Node c then flushes and acknowledges a commit at
+   * 90, and b is chosen without it.
+   */
+  public static List<FailoverCandidate> of(ClusterView view, ChoosingPrimary begun) {
+    List<FailoverCandidate> candidates = new ArrayList<>();
+    for (NodeId node : view.state().nodes().ids()) {
+      view.report(node)
+          .filter(r ->
+              r.obeys(view.state().epoch(), begun.index())
+                  || view.safeguards().isOff(DETACH_BEFORE_COUNTING))
+          .filter(r -> !view.hasVoidData(r))
+          .flatMap(r -> standby(view, r, view.safeguards().isOn(DETACH_BEFORE_COUNTING)))
+          .ifPresent(candidates::add);
+    }
+    return candidates;
+  }
+
+  /**
+   * Returns the nodes that could become candidates if an epoch began now: those that have data and
+   * whose agent answers.
+   */
+  public static List<FailoverCandidate> conceivable(ClusterView view) {
+    List<FailoverCandidate> candidates = new ArrayList<>();
+    for (NodeId node : view.state().nodes().ids()) {
+      view.report(node)
+          .filter(r -> !view.hasVoidData(r))
+          .flatMap(r -> conceivable(view, r))
+          .ifPresent(candidates::add);
+    }
+    return candidates;
+  }
+
+  private static Optional<FailoverCandidate> standby(
+      ClusterView view, AgentReport report, boolean frozen) {
+    return report.server() instanceof ObservedServer.Standby s
+            && (!frozen || (s.isDetached() && s.settled()))
+            && view.state().reigns().stream().noneMatch(reign -> beganTooEarly(reign, s))
+        ? Optional.of(
+            new FailoverCandidate(
+                report.node(),
+                s.end(),
+                common(view.state().reigns(), s.lineage(), s.end()),
+                s.lineage(),
+                s.replayed(),
+                s.marker(),
+                report.memory(),
+                report.facts().fsync(),
+                false))
+        : Optional.empty();
+  }
+
+  /**
+   * Whether the standby is on the primary epoch's timeline, but lacks WAL from before it: the promotion
+   * ended at a damaged record. It would outrank nodes that hold more acknowledged commits.
+   */
+  private static boolean beganTooEarly(Reign reign, ObservedServer.Standby standby) {
+    return reign.origin() == Reign.Origin.PROMOTED
+        && standby.lineage().entered(standby.end(), reign.timeline())
+        && !standby.lineage().contains(reign.start());
+  }
+
+  private static Position common(List<Reign> reigns, Lineage lineage, Position end) {
+    return reigns.stream()
+        .map(reign -> reign.written().sharedWith(lineage, end))
+        .max(Comparator.naturalOrder())
+        .orElse(end);
+  }
+
+  private static Optional<FailoverCandidate> conceivable(ClusterView view, AgentReport report) {
+    Optional<FailoverCandidate> standby = standby(view, report, false);
+    if (standby.isPresent() || !(report.server() instanceof ObservedServer.Down)) {
+      return standby;
+    }
+    // A stopped server can report the end of its WAL only after a start. Until then, assume the
+    // last position that is known of the primary epoch.
+    Optional<Position> end = view.lastSampled().or(() -> view.state().reign().map(r -> r.start()));
+    return end.map(position ->
+        new FailoverCandidate(
+            report.node(),
+            position,
+            position,
+            new Lineage(List.of(), position.timeline()),
+            position.lsn(),
+            Epoch.NONE,
+            report.memory(),
+            true,
+            false));
+  }
+
+  /** Whether {@code other} holds all WAL that this node holds. */
+  boolean isPrefixOf(FailoverCandidate other) {
+    return other.lineage.holds(other.end, end);
+  }
+
+  /** Whether this node holds all of the cluster's own WAL that {@code other} holds. */
+  boolean holdsAllOf(FailoverCandidate other) {
+    return lineage.holds(end, other.common);
+  }
+
+  long backlog() {
+    return Math.max(0, end.lsn().bytesSince(replayed));
+  }
+
+  /**
+   * Returns this candidate as if it had received as much as {@code other}, with the same backlog.
+   */
+  public FailoverCandidate levelWith(FailoverCandidate other) {
+    return new FailoverCandidate(
+        node,
+        other.end,
+        other.common,
+        other.lineage,
+        new Lsn(other.end.lsn().value() - backlog()),
+        marker,
+        memory,
+        fsync,
+        runningPrimary);
+  }
+}

@@ -1,0 +1,87 @@
+package dev.primacy.core.candidate;
+
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.time.MonoTime;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Slows down failovers that follow one another. Every delay ends by itself, so no count makes the
+ * cluster wait for an operator.
+ *
+ * <p>A primary that does not answer may only stall, as the ones before it did. It gets more time
+ * with each failover. The epoch begins only afterwards, so a primary that wakes up keeps its
+ * sessions.
+ *
+ * <p>If one server after another crashes, a query is the likely cause, and would crash the next
+ * node too. The epoch then begins at once, but the crashed primary gets time to start again.
+ */
+public final class FailoverDelay {
+
+  private FailoverDelay() {}
+
+  /** Returns how long a primary that does not answer is waited for; usually zero. */
+  public static Duration forSilence(ClusterState state) {
+    // The possible loss of an asynchronous primary grows while it is not seen. After a delay, it
+    // could exceed what a failover may lose without an operator.
+    return state.reign().filter(Reign::mayBeAsync).isPresent()
+        ? Duration.ZERO
+        : state.policy().budget().delayAfter(state.failovers());
+  }
+
+  /** Returns how long the next primary that crashes may take to start again; usually zero. */
+  public static Duration forCrash(ClusterState state) {
+    Policy.Budget budget = state.policy().budget();
+    return state.crashes() >= budget.failovers() ? budget.longestDelay() : Duration.ZERO;
+  }
+
+  /** Returns how much longer the failed primary is waited for; empty if it is not. */
+  public static Optional<Duration> left(ClusterView view) {
+    ClusterState state = view.state();
+    if (state.operation() instanceof Operation.ChoosingPrimary begun) {
+      return rest(view, forRestart(view, begun), view.operationSince());
+    }
+    if (state.operation() instanceof Operation.Promoting) {
+      return Optional.empty(); // the delay of this failover is already over
+    }
+    boolean mayWakeUp = !view.judgement().isExitReported() && !view.is(Verdict.STATE_LOST);
+    return view.suspectedSince()
+        .filter(_ -> mayWakeUp)
+        .flatMap(since -> rest(view, forSilence(state), since));
+  }
+
+  /** Returns the crashed primary while it is to become primary again in place of a standby. */
+  public static Optional<NodeId> restarting(ClusterView view, Operation.ChoosingPrimary begun) {
+    return rest(view, forRestart(view, begun), view.operationSince())
+        .map(_ -> begun.cause().node());
+  }
+
+  private static Duration forRestart(ClusterView view, Operation.ChoosingPrimary begun) {
+    Policy.Budget budget = view.state().policy().budget();
+    int earlier = view.state().crashes() - 1;
+    boolean ordered = begun.preferred().isPresent() || begun.forced().isPresent();
+    // A server that always crashes before its first commit, as on a full disk, does not come back.
+    boolean neverServes = view.state().reigns().size() - 1 > budget.failovers();
+    if (ordered || neverServes || !begun.cause().isCrash() || earlier < budget.failovers()) {
+      return Duration.ZERO;
+    }
+    return view.report(begun.cause().node())
+        .map(report -> hasData(report.server()) ? budget.longestDelay() : Duration.ZERO)
+        .orElse(budget.delayAfter(earlier));
+  }
+
+  private static boolean hasData(ObservedServer server) {
+    return !(server instanceof ObservedServer.Absent || server instanceof ObservedServer.Unusable);
+  }
+
+  private static Optional<Duration> rest(ClusterView view, Duration delay, MonoTime since) {
+    return Optional.of(delay.minus(view.now().since(since))).filter(Duration::isPositive);
+  }
+}

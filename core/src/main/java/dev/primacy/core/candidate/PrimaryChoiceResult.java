@@ -1,0 +1,215 @@
+package dev.primacy.core.candidate;
+
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.view.ClusterView;
+import static dev.primacy.core.safeguard.Safeguard.REINSTATE_ON_HIGHEST_TIMELINE;
+
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.evidence.Completeness;
+import dev.primacy.core.evidence.FencingEvidence;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.evidence.Ranked;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.node.ObservedServer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The node that may become the next primary, or the reason why none can be chosen yet.
+ *
+ * <p>The old primary is reinstated if it still runs unchanged and has promised the new epoch. A
+ * false suspicion then costs no promotion. Otherwise the best candidate is promoted. An old primary
+ * that was restarted as a standby is a candidate like any other.
+ */
+public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason reason) {
+
+  public static PrimaryChoiceResult of(
+      ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> all) {
+    List<FailoverCandidate> candidates =
+        all.stream().filter(c -> !UnfollowedPrimary.isPassedOver(view, begun, c.node())).toList();
+    Optional<PrimaryChoice> reinstated =
+        pledgedPrimary(view, begun).flatMap(old -> reinstate(view, begun, candidates, old));
+    return reinstated.isPresent()
+        ? new PrimaryChoiceResult(reinstated, NoActionReason.NOTHING_TO_DO)
+        : promote(view, begun, candidates);
+  }
+
+  /** Returns the old primary if it runs as before and its agent has promised the new epoch. */
+  public static Optional<FailoverCandidate> pledgedPrimary(ClusterView view, ChoosingPrimary begun) {
+    return reinstatable(view).stream().flatMap(r -> pledged(view, begun, r).stream()).findFirst();
+  }
+
+  /**
+   * Returns the epochs whose primary may be reinstated, newest first. A reinstated primary keeps
+   * its timeline, and positions compare by timeline first. So no higher timeline number may have
+   * been assigned since. Otherwise:
+   *
+   * <ol>
+   *   <li>Node b is promoted to timeline 2, and fails before it is confirmed.
+   *   <li>Node a is reinstated, and acknowledges more commits on timeline 1.
+   *   <li>In the next failover, b is back. It outranks every node that holds these commits.
+   * </ol>
+   */
+  public static List<Reign> reinstatable(ClusterView view) {
+    List<Reign> reigns = view.state().reigns();
+    return reigns.reversed().stream()
+        .filter(r ->
+            reigns.stream().noneMatch(other -> r.timeline().isBelow(other.timeline()))
+                || view.safeguards().isOff(REINSTATE_ON_HIGHEST_TIMELINE))
+        .toList();
+  }
+
+  private static Optional<FailoverCandidate> pledged(
+      ClusterView view, ChoosingPrimary begun, Reign reign) {
+    Optional<AgentReport> report =
+        view.report(reign.primary())
+            .filter(r -> r.obeys(view.state().epoch(), begun.index()))
+            .filter(r -> r.memory().goal() instanceof Goal.Pledged)
+            .filter(r -> r.memory().vouchesFor(reign.grant()));
+    return report.flatMap(r ->
+        r.server() instanceof ObservedServer.Primary p
+                && p.lineage().current().equals(reign.timeline())
+                && !view.isStuck(p)
+            ? Optional.of(
+                new FailoverCandidate(
+                    r.node(),
+                    p.end(),
+                    p.end(),
+                    p.lineage(),
+                    p.flushed(),
+                    p.marker(),
+                    r.memory(),
+                    r.facts().fsync(),
+                    true))
+            : Optional.empty());
+  }
+
+  private static Optional<PrimaryChoice> reinstate(
+      ClusterView view,
+      ChoosingPrimary begun,
+      List<FailoverCandidate> candidates,
+      FailoverCandidate old) {
+    if (!candidates.stream().allMatch(old::holdsAllOf)) {
+      return Optional.empty();
+    }
+    List<FailoverCandidate> all = new ArrayList<>(candidates);
+    all.add(old);
+    CandidateProof proof = new CandidateProof(view, all);
+    Optional<List<FencingEvidence>> fences = proof.fences(Optional.of(old.node()));
+    Optional<List<Completeness>> completeness = proof.completeness();
+    if (fences.isEmpty() || completeness.isEmpty()) {
+      return Optional.empty();
+    }
+    List<Ranked> ranking = new ArrayList<>();
+    ranking.add(new Ranked(old.node(), old.end(), Ranked.Standing.CHOSEN));
+    candidates.forEach(r -> ranking.add(new Ranked(r.node(), r.end(), Ranked.Standing.BEHIND)));
+    return Optional.of(
+        choice(
+            view,
+            begun,
+            Reign.Origin.REINSTATED,
+            old,
+            candidates,
+            fences.get(),
+            completeness.get(),
+            ranking));
+  }
+
+  private static PrimaryChoiceResult promote(
+      ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> candidates) {
+    if (candidates.isEmpty()) {
+      return new PrimaryChoiceResult(Optional.empty(), NoActionReason.WAITING_FOR_CANDIDATES);
+    }
+    CandidateProof proof = new CandidateProof(view, candidates);
+    Optional<List<FencingEvidence>> fences = proof.fences(Optional.empty());
+    Optional<List<Completeness>> completeness = proof.completeness();
+    if (fences.isEmpty()) {
+      return new PrimaryChoiceResult(
+          Optional.empty(),
+          proof.isWaitingForLease(Optional.empty())
+              ? NoActionReason.WAITING_FOR_LEASE
+              : NoActionReason.OLD_PRIMARY_NOT_FENCED);
+    }
+    if (completeness.isEmpty()) {
+      boolean accepted = begun.forced().flatMap(f -> f.accepted()).isPresent();
+      return new PrimaryChoiceResult(
+          Optional.empty(),
+          accepted ? NoActionReason.LOSS_BEYOND_ACCEPTED : NoActionReason.CANDIDATES_INCOMPLETE);
+    }
+    CandidateRanking ranking =
+        CandidateRanking.of(
+            view.state(),
+            candidates,
+            begun.preferred().or(() -> FailoverDelay.restarting(view, begun)),
+            view.safeguards());
+    if (ranking.best().isEmpty()) {
+      return new PrimaryChoiceResult(
+          Optional.empty(), NoActionReason.ONLY_EXCLUDED_NODES_ARE_COMPLETE);
+    }
+    PrimaryChoice choice =
+        choice(
+            view,
+            begun,
+            Reign.Origin.PROMOTED,
+            ranking.best().get(),
+            candidates,
+            fences.get(),
+            completeness.get(),
+            ranking.ranking());
+    return new PrimaryChoiceResult(Optional.of(choice), NoActionReason.NOTHING_TO_DO);
+  }
+
+  private static PrimaryChoice choice(
+      ClusterView view,
+      ChoosingPrimary begun,
+      Reign.Origin origin,
+      FailoverCandidate candidate,
+      List<FailoverCandidate> candidates,
+      List<FencingEvidence> fences,
+      List<Completeness> completeness,
+      List<Ranked> ranking) {
+    List<NodeId> followers = followers(view, candidate, candidates);
+    return new PrimaryChoice(
+        candidate.node(),
+        origin,
+        candidate.end(),
+        candidate.lineage(),
+        fences,
+        completeness,
+        ranking,
+        followers,
+        required(view.state(), begun.isPlanned(), followers.size()));
+  }
+
+  /** Returns the candidates that can acknowledge the first commit of the chosen one. */
+  public static List<NodeId> followers(
+      ClusterView view, FailoverCandidate chosen, List<FailoverCandidate> candidates) {
+    return candidates.stream()
+        .filter(r -> !r.node().equals(chosen.node()))
+        .filter(r -> r.fsync() && mayAcknowledge(view, r.node()) && r.isPrefixOf(chosen))
+        .map(FailoverCandidate::node)
+        .toList();
+  }
+
+  /**
+   * Returns how many standbys must acknowledge a commit. This is W, or immediately fewer if the
+   * policy allows asynchronous commits. A switchover always keeps W: no node was lost, and the old
+   * primary is back in a moment.
+   */
+  public static int required(ClusterState state, boolean planned, int followers) {
+    Policy policy = state.policy();
+    int standbys = state.nodes().size() - 1;
+    boolean mayDegrade = !planned && policy.asyncFallback().waitWith(standbys).isPresent();
+    return mayDegrade ? Math.min(policy.required(), followers) : policy.required();
+  }
+
+  public static boolean mayAcknowledge(ClusterView view, NodeId node) {
+    return view.state().nodes().find(node).filter(n -> n.settings().acknowledge()).isPresent();
+  }
+}

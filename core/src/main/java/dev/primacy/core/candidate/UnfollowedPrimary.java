@@ -1,0 +1,87 @@
+package dev.primacy.core.candidate;
+
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.PeerConnections;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.operation.Operation.Promoting;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.node.ObservedServer;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * A new primary to which no other node can connect, for example because of a firewall. No standby
+ * can acknowledge its first commit, so it would never be confirmed.
+ *
+ * <p>The managers replace it if the fault lies with this node alone: the others cannot connect to
+ * it, but to another node. Nothing is lost, because it has acknowledged nothing. The choice of the
+ * next primary needs the same evidence as always. If the next one is not followed either, the
+ * managers wait for an operator. More attempts would leave WAL of its own on each node, and each
+ * would have to be copied anew.
+ */
+public final class UnfollowedPrimary {
+
+  private UnfollowedPrimary() {}
+
+  /**
+   * Whether the new primary has waited for its standbys for longer than they need to connect. Then
+   * the agents should try which nodes they can connect to.
+   */
+  public static boolean isSuspected(ClusterView view) {
+    return isWaitingFor(view, view.times().grace());
+  }
+
+  /** Whether it waits for its standbys, and every node that tried to connect to it has failed. */
+  public static boolean isUnreachable(ClusterView view) {
+    NodeId primary = view.state().reigns().getLast().primary();
+    PeerConnections connections = PeerConnections.of(view);
+    return isSuspected(view)
+        && !connections.isReached(primary)
+        && !connections.failedTo(primary).isEmpty();
+  }
+
+  private static boolean isWaitingFor(ClusterView view, Duration limit) {
+    return view.state().operation() instanceof Promoting
+        && view.runningPrimary().filter(p -> isWithoutFirstCommit(view, p)).isPresent()
+        && view.shortSince()
+            .filter(since -> view.now().since(since).compareTo(limit) >= 0)
+            .isPresent();
+  }
+
+  private static boolean isWithoutFirstCommit(ClusterView view, ObservedServer.Primary primary) {
+    return primary.marker().isBefore(view.state().epoch());
+  }
+
+  /** Evidence that the new primary must be replaced; empty if it need not, or that is no help. */
+  public static List<Observation> evidence(ClusterView view) {
+    List<Reign> reigns = view.state().reigns();
+    NodeId primary = reigns.getLast().primary();
+    PeerConnections connections = PeerConnections.of(view);
+    // The first of these primary epochs is the last confirmed one.
+    boolean isFirstAttempt =
+        reigns.stream().skip(1).allMatch(reign -> reign.primary().equals(primary));
+    boolean othersAreReached =
+        view.state().nodes().ids().stream()
+            .anyMatch(node -> !node.equals(primary) && connections.isReached(node));
+    boolean isDue =
+        isFirstAttempt
+            && othersAreReached
+            && isUnreachable(view)
+            && isWaitingFor(
+                view, connections.isSlow(primary) ? view.times().patience() : view.times().stuck());
+    return isDue ? connections.evidenceAgainst(primary) : List.of();
+  }
+
+  /**
+   * Whether the node was replaced for this reason, and the others still have time to do without it.
+   * It holds the most WAL, so it would be chosen again.
+   */
+  public static boolean isPassedOver(ClusterView view, ChoosingPrimary begun, NodeId node) {
+    return begun.cause().verdict() == Verdict.NOT_FOLLOWED
+        && begun.cause().node().equals(node)
+        && !view.operationLasts(view.times().patience());
+  }
+}

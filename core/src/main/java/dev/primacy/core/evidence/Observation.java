@@ -1,0 +1,41 @@
+package dev.primacy.core.evidence;
+
+/**
+ * One observation of a node, recorded as evidence for a decision.
+ *
+ * @param observer a manager's name, or {@code agent} or {@code standby} and the node's name
+ * @param millisAgo its age at the time of the decision, by the deciding manager's monotonic clock
+ * @param heldUpBy the processes that held up the server's shutdown, in words; mostly empty
+ */
+public record Observation(String observer, Seen seen, long millisAgo, String heldUpBy) {
+
+  public Observation(String observer, Seen seen, long millisAgo) {
+    this(observer, seen, millisAgo, "");
+  }
+
+  /** The kinds of observation. */
+  public enum Seen {
+    EXIT_REPORTED,
+    /** The exit was no crash: somebody shut the server down. */
+    CLEAN_STOP_REPORTED,
+    RUNNING_REPORTED,
+    AGENT_SILENT,
+    MEMORY_LOST,
+    ANSWERED,
+    REFUSED,
+    RESET,
+    TIMED_OUT,
+    /** The host accepted the connection, but the server sent nothing. */
+    MUTE,
+    UNRESPONSIVE_REPORTED,
+    /** A commit of the agent's own waits for the server's disk. */
+    COMMIT_STUCK,
+    HEARD_BY_STANDBY,
+    PROMOTION_FAILED
+  }
+
+  @Override
+  public String toString() {
+    return "%s %s %d ms ago".formatted(observer, seen, millisAgo);
+  }
+}

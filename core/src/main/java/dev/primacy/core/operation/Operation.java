@@ -1,0 +1,64 @@
+package dev.primacy.core.operation;
+
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.evidence.EpochCause;
+import java.util.Optional;
+
+/**
+ * The operation that is under way in a cluster, such as a failover or a switchover; {@link Steady}
+ * if there is none. There is never more than one. It is replicated, so that the next leader resumes
+ * it where it stands.
+ */
+public sealed interface Operation {
+
+  /** The cluster has a name and no primary yet. */
+  record Created() implements Operation {}
+
+  /** The first primary is being created. */
+  record Bootstrapping() implements Operation {}
+
+  /** A confirmed primary is serving, and no operation is under way. */
+  record Steady() implements Operation {}
+
+  /**
+   * A switchover is announced. The primary still serves, and runs a checkpoint so that it can stop
+   * quickly.
+   *
+   * @param index the log index of the request, which is also the operation's number
+   */
+  record PreparingSwitchover(Switchover order, long index) implements Operation {}
+
+  /**
+   * The next epoch has begun for the old primary only. Its agent stops it, while the standbys go on
+   * acknowledging commits under the last epoch.
+   *
+   * @param index the log index at which this epoch began
+   */
+  record StoppingPrimary(Switchover order, long index) implements Operation {}
+
+  /**
+   * The next epoch has begun, and its primary is not chosen yet. The old primary must lose the
+   * power to acknowledge commits before another node gains it.
+   *
+   * @param index the log index at which this phase began; only standbys detached under this index
+   *     or a later one count as candidates
+   * @param preferred the node that an operator's request, or its abort, prefers if that is as safe
+   * @param forced the operator's statements that replace missing evidence
+   */
+  record ChoosingPrimary(
+      EpochCause cause, long index, Optional<NodeId> preferred, Optional<ForcedFailover> forced)
+      implements Operation {
+
+    /**
+     * Whether this is part of a switchover: no node has failed, and the old primary can soon serve
+     * again.
+     */
+    public boolean isPlanned() {
+      return preferred.isPresent() && forced.isEmpty();
+    }
+  }
+
+  /** The next primary is chosen, and not confirmed yet. */
+  record Promoting(PrimaryChoice choice, long index) implements Operation {}
+}

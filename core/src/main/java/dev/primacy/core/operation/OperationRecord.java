@@ -1,0 +1,160 @@
+package dev.primacy.core.operation;
+
+import dev.primacy.core.evidence.Loss;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.evidence.EpochCause;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The record of one past or present operation, for {@code explain} and {@code history}.
+ *
+ * @param id the log index at which it began, by which operators refer to it
+ * @param epoch the epoch that it began, or would have begun
+ * @param planned the operator's request, if it was a switchover
+ * @param begunAtMillis the proposer's wall clock when it began, for display
+ * @param confirmedAtMillis the proposer's wall clock when it ended; 0 until then
+ * @param problem what went wrong, such as the reason for which a switchover was aborted
+ * @param forced the operator's statements that replaced missing evidence
+ * @param losses the commits that may be lost, for each old primary
+ */
+public record OperationRecord(
+    long id,
+    Epoch epoch,
+    EpochCause cause,
+    Optional<Switchover> planned,
+    long begunAtMillis,
+    Optional<PrimaryChoice> choice,
+    Outcome outcome,
+    long confirmedAtMillis,
+    List<PhaseTime> phaseTimes,
+    Optional<OperationProblem> problem,
+    Optional<ForcedFailover> forced,
+    List<Loss> losses) {
+
+  /** How the operation ended (I11). */
+  public enum Outcome {
+    UNDER_WAY,
+    CONFIRMED,
+    /** Its candidate failed, or another failure came first; a later epoch took over. */
+    SUPERSEDED,
+    /** The switchover did not take place: the old primary is still primary. */
+    ABORTED
+  }
+
+  public OperationRecord {
+    phaseTimes = List.copyOf(phaseTimes);
+    losses = List.copyOf(losses);
+  }
+
+  public static OperationRecord begun(
+      long id, Epoch epoch, EpochCause cause, Optional<ForcedFailover> forced, long at) {
+    return new OperationRecord(
+        id,
+        epoch,
+        cause,
+        Optional.empty(),
+        at,
+        Optional.empty(),
+        Outcome.UNDER_WAY,
+        0,
+        List.of(),
+        Optional.empty(),
+        forced,
+        List.of());
+  }
+
+  public static OperationRecord planned(long id, Epoch epoch, Switchover order, long at) {
+    EpochCause cause = new EpochCause(order.from(), Verdict.REPLACED_BY_ORDER, List.of());
+    return new OperationRecord(
+        id,
+        epoch,
+        cause,
+        Optional.of(order),
+        at,
+        Optional.empty(),
+        Outcome.UNDER_WAY,
+        0,
+        List.of(),
+        Optional.empty(),
+        Optional.empty(),
+        List.of());
+  }
+
+  /** Records the epoch of a switchover, which is known only when the switchover begins. */
+  public OperationRecord begins(Epoch begun) {
+    return new OperationRecord(
+        id,
+        begun,
+        cause,
+        planned,
+        begunAtMillis,
+        choice,
+        outcome,
+        confirmedAtMillis,
+        phaseTimes,
+        problem,
+        forced,
+        losses);
+  }
+
+  public OperationRecord chosen(PrimaryChoice chosen, List<Loss> left) {
+    return with(Optional.of(chosen), outcome, 0, phaseTimes, problem).with(left);
+  }
+
+  public OperationRecord measured(NodeId primary, long bytes) {
+    return with(
+        losses.stream().map(l -> l.primary().equals(primary) ? l.measured(bytes) : l).toList());
+  }
+
+  public OperationRecord troubled(Optional<OperationProblem> found) {
+    return with(choice, outcome, 0, phaseTimes, found);
+  }
+
+  /** A switchover succeeded if its target is confirmed, and was aborted if the old primary is. */
+  public OperationRecord confirmed(long at, List<PhaseTime> all) {
+    boolean moved =
+        planned.isEmpty()
+            || choice.filter(c -> c.candidate().equals(planned.get().from())).isEmpty();
+    return with(choice, moved ? Outcome.CONFIRMED : Outcome.ABORTED, at, all, problem);
+  }
+
+  public OperationRecord aborted(long at, OperationProblem found) {
+    return with(choice, Outcome.ABORTED, at, phaseTimes, Optional.of(found));
+  }
+
+  public OperationRecord superseded() {
+    return outcome == Outcome.UNDER_WAY
+        ? with(choice, Outcome.SUPERSEDED, 0, phaseTimes, problem)
+        : this;
+  }
+
+  private OperationRecord with(
+      Optional<PrimaryChoice> chosen,
+      Outcome now,
+      long endedAt,
+      List<PhaseTime> all,
+      Optional<OperationProblem> found) {
+    return new OperationRecord(
+        id, epoch, cause, planned, begunAtMillis, chosen, now, endedAt, all, found, forced, losses);
+  }
+
+  private OperationRecord with(List<Loss> left) {
+    return new OperationRecord(
+        id,
+        epoch,
+        cause,
+        planned,
+        begunAtMillis,
+        choice,
+        outcome,
+        confirmedAtMillis,
+        phaseTimes,
+        problem,
+        forced,
+        left);
+  }
+}

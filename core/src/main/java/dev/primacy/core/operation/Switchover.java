@@ -1,0 +1,25 @@
+package dev.primacy.core.operation;
+
+import dev.primacy.core.id.NodeId;
+/**
+ * An operator's request to move the primary to another node while nothing is wrong with it.
+ *
+ * @param from the primary at the time of the request
+ * @param requestedBy the name of the operator, for the audit record
+ */
+public record Switchover(NodeId from, NodeId to, String requestedBy) {
+
+  /** How {@code requestedBy} begins if the primary's own agent asks. The node's name follows. */
+  public static final String BY_SHUTDOWN = "the shutdown of ";
+
+  public Switchover {
+    if (from.equals(to)) {
+      throw new IllegalArgumentException("from " + from + " to itself");
+    }
+  }
+
+  /** Whether the primary's host shuts down. Then its transactions end anyway. */
+  public boolean isForShutdown() {
+    return requestedBy.equals(BY_SHUTDOWN + from);
+  }
+}

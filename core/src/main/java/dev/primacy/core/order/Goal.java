@@ -1,0 +1,115 @@
+package dev.primacy.core.order;
+
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.wal.MaxWalEndToFollow;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.wal.Timeline;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * The state that a node should reach and keep. The agent converges to it, and repeating a goal is
+ * harmless. Managers derive goals from the log, and never store them there.
+ */
+public sealed interface Goal {
+
+  /**
+   * Start with an empty memory. Be evidence for no grant up to {@code highestGrant}, and obey no order
+   * issued before this one.
+   */
+  record Enrol(long highestGrant) implements Goal {}
+
+  /**
+   * Create the first primary of a new cluster, on timeline 1.
+   *
+   * @param token the number to write into the new data directory
+   */
+  record Bootstrap(long token) implements Goal {}
+
+  /**
+   * Be primary in {@code epoch}.
+   *
+   * @param from the position that CHOOSE recorded; a server that does not hold it is not promoted
+   * @param number the durability rule's number
+   * @param decision the log index of the choice, for the epoch marker
+   * @param leased whether the primary needs a {@link Lease} while no synchronous standby is
+   *     required
+   * @param isolationLimit how long the primary serves reads while it hears neither a manager nor
+   *     enough standbys to acknowledge a commit; empty: without limit
+   */
+  record BePrimary(
+      Epoch epoch,
+      Reign.Origin origin,
+      Timeline timeline,
+      Position from,
+      long number,
+      DurabilityRule rule,
+      long decision,
+      boolean leased,
+      Optional<Duration> isolationLimit)
+      implements Goal {
+
+    /** A goal without an isolation limit. */
+    public BePrimary(
+        Epoch epoch,
+        Reign.Origin origin,
+        Timeline timeline,
+        Position from,
+        long number,
+        DurabilityRule rule,
+        long decision,
+        boolean leased) {
+      this(epoch, origin, timeline, from, number, rule, decision, leased, Optional.empty());
+    }
+  }
+
+  /**
+   * Stream from {@code upstream} under {@code grant}, if the node's WAL ends within {@code
+   * followLimit}.
+   *
+   * @param upstream {@code host:port}
+   */
+  record BeStandby(String upstream, SyncStandbyGrant grant, MaxWalEndToFollow followLimit)
+      implements Goal {}
+
+  /**
+   * Be a standby that receives no WAL: either a failover candidate, or a node whose WAL has yet to
+   * be compared with the primary's.
+   */
+  record Detached() implements Goal {}
+
+  /**
+   * Promise the new epoch, and otherwise go on as before. So a primary that was wrongly suspected
+   * can be reinstated.
+   */
+  record Pledged() implements Goal {}
+
+  /**
+   * Go on as primary, and run a checkpoint. Then less data is left to write when the server is
+   * stopped for a switchover.
+   *
+   * @param checkpoint the number of the checkpoint, which runs only once
+   */
+  record PrepareSwitchover(BePrimary lead, long checkpoint) implements Goal {}
+
+  /** Stop the primary cleanly, for a switchover. */
+  record StopPrimary() implements Goal {}
+
+  /** Be stopped, with no process left that is attached to the server's shared memory. */
+  record Stopped() implements Goal {}
+
+  /**
+   * Become a copy of {@code source}, once for each {@code order}, and then stay detached.
+   *
+   * @param order the number of the rebuild order
+   * @param source {@code host:port}
+   * @param highestGrant the highest grant number in the log; the rebuilt node is evidence for none up
+   *     to it
+   * @param cloneOnly whether the old data must stay intact until the copy is complete, because it
+   *     may be the only second copy of acknowledged commits
+   */
+  record Rebuild(long order, String source, long highestGrant, boolean cloneOnly) implements Goal {}
+}

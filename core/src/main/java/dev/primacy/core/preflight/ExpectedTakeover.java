@@ -1,0 +1,55 @@
+package dev.primacy.core.preflight;
+
+import dev.primacy.core.candidate.FailoverDelay;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.candidate.PrimaryChoiceResult;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.cluster.Policy;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Which nodes would take over if the primary changed now.
+ *
+ * @param untilFenced how long it would take to notice the failure and to fence the old primary
+ * @param followers the standbys that could acknowledge the candidate's first commit
+ * @param required how many of them would have to
+ */
+public record ExpectedTakeover(
+    Duration untilFenced, NodeId candidate, List<NodeId> followers, int required) {
+
+  static ExpectedTakeover ofFailover(ClusterView view, NodeId candidate, List<NodeId> followers) {
+    Duration noticed = view.times().silent().plus(FailoverDelay.forSilence(view.state()));
+    Duration fenced =
+        view.state()
+            .policy()
+            .lease()
+            .filter(_ -> view.state().reigns().getLast().mayBeAsync())
+            .map(Policy.Lease::length)
+            .filter(lease -> lease.compareTo(noticed) > 0)
+            .orElse(noticed);
+    return new ExpectedTakeover(
+        fenced,
+        candidate,
+        followers,
+        PrimaryChoiceResult.required(view.state(), false, followers.size()));
+  }
+
+  /** After a switchover, the old primary is a standby too. */
+  public static ExpectedTakeover ofSwitchover(ClusterView view, NodeId target) {
+    List<NodeId> followers =
+        view.state().nodes().ids().stream()
+            .filter(id -> !id.equals(target) && PrimaryChoiceResult.mayAcknowledge(view, id))
+            .filter(id -> view.report(id).filter(r -> r.facts().fsync()).isPresent())
+            .filter(id ->
+                view.runningStandby(id).isPresent()
+                    || view.state().primary().equals(Optional.of(id)))
+            .toList();
+    return new ExpectedTakeover(
+        Duration.ZERO,
+        target,
+        followers,
+        PrimaryChoiceResult.required(view.state(), true, followers.size()));
+  }
+}

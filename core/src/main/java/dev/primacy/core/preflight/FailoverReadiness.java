@@ -1,0 +1,212 @@
+package dev.primacy.core.preflight;
+
+import dev.primacy.core.candidate.PrimaryChoiceResult;
+import dev.primacy.core.candidate.CandidateRanking;
+import dev.primacy.core.candidate.CandidateProof;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.cluster.Node;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.ObservedServer.Walsender;
+import dev.primacy.core.safeguard.Safeguards;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * What would happen if the confirmed primary's host were lost now, up to the first acknowledged
+ * commit. It asks the code that decides a real failover for the evidence, the ranking and the new
+ * durability rule.
+ *
+ * @param blocker why writes would not continue without the old primary or an operator
+ * @param takeover which nodes would take over; empty with a blocker, or while the primary is not
+ *     healthy
+ * @param obstacles why a standby could not become primary; those without an entry could
+ */
+public record FailoverReadiness(
+    Optional<Blocker> blocker,
+    Optional<ExpectedTakeover> takeover,
+    SortedMap<NodeId, Obstacle> obstacles) {
+
+  /** One WAL file. A busy standby is often so far behind, and needs less than a second for it. */
+  public static final long USUAL_LAG_BYTES = 16 << 20;
+
+  /** Why writes would not continue by themselves. */
+  public enum Blocker {
+    AUTOMATION_OFF,
+    /** The running standbys lack the evidence for a promotion, or none may be promoted. */
+    NO_CANDIDATE,
+    /** Only a standby that must not be promoted holds all WAL. */
+    EXCLUDED_NODE_AHEAD,
+    /** A standby would be promoted, but too few would be left to acknowledge its commits. */
+    TOO_FEW_TO_ACKNOWLEDGE
+  }
+
+  /** Why a standby could not become primary now. */
+  public enum Obstacle {
+    /** No recent report of its agent can be trusted. */
+    AGENT_SILENT,
+    /** Its data is being replaced. */
+    BEING_REBUILT,
+    SERVER_NOT_RUNNING,
+    /** Its settings forbid that it becomes primary. */
+    PROMOTION_FORBIDDEN,
+    NOT_STREAMING,
+    /** It replays no more WAL, because one of its settings is lower than the primary's. */
+    SETTINGS_TOO_LOW,
+    /** It may lack acknowledged commits, because no commit waits for it. */
+    NOT_SYNC_STANDBY,
+    /** The same, but on purpose: it has the tag {@code acknowledge: false}. */
+    NEVER_SYNC_STANDBY
+  }
+
+  public FailoverReadiness {
+    obstacles = Collections.unmodifiableSortedMap(new TreeMap<>(obstacles));
+  }
+
+  public boolean possible() {
+    return blocker.isEmpty();
+  }
+
+  /** Returns empty while there is no confirmed primary, or while it is being replaced. */
+  public static Optional<FailoverReadiness> of(ClusterView view) {
+    boolean settled =
+        view.state().operation() instanceof Operation.Steady
+            || view.state().operation() instanceof Operation.PreparingSwitchover;
+    return settled ? view.state().reign().map(reign -> of(view, reign)) : Optional.empty();
+  }
+
+  private static FailoverReadiness of(ClusterView view, Reign reign) {
+    TreeMap<NodeId, Obstacle> obstacles = new TreeMap<>();
+    view.state().nodes().ids().stream()
+        .filter(node -> !node.equals(reign.primary()))
+        .forEach(
+            node -> obstacle(view, reign, node).ifPresent(found -> obstacles.put(node, found)));
+    List<FailoverCandidate> standbys =
+        FailoverCandidate.conceivable(view).stream()
+            .filter(c -> !c.node().equals(reign.primary()))
+            .filter(c -> isStandby(view.report(c.node())))
+            .toList();
+    if (view.state().policy().automation() != Policy.Automation.AUTOMATIC) {
+      return blocked(Blocker.AUTOMATION_OFF, obstacles);
+    }
+    return suffice(view, standbys)
+        ? choose(view, levelled(view, standbys), obstacles)
+        : blocked(Blocker.NO_CANDIDATE, obstacles);
+  }
+
+  private static FailoverReadiness choose(
+      ClusterView view, List<FailoverCandidate> standbys, SortedMap<NodeId, Obstacle> obstacles) {
+    Optional<FailoverCandidate> best =
+        CandidateRanking.of(view.state(), standbys, Optional.empty(), Safeguards.ALL).best();
+    if (best.isEmpty()) {
+      return blocked(Blocker.EXCLUDED_NODE_AHEAD, obstacles);
+    }
+    ExpectedTakeover takeover =
+        ExpectedTakeover.ofFailover(
+            view, best.get().node(), PrimaryChoiceResult.followers(view, best.get(), standbys));
+    return takeover.followers().size() < takeover.required()
+        ? blocked(Blocker.TOO_FEW_TO_ACKNOWLEDGE, obstacles)
+        : new FailoverReadiness(
+            Optional.empty(),
+            Optional.of(takeover).filter(_ -> view.is(Verdict.HEALTHY)),
+            obstacles);
+  }
+
+  private static FailoverReadiness blocked(Blocker blocker, SortedMap<NodeId, Obstacle> obstacles) {
+    return new FailoverReadiness(Optional.of(blocker), Optional.empty(), obstacles);
+  }
+
+  /**
+   * Gives all standbys that keep up the same end of WAL. Their agents report at different moments,
+   * so under load the newest report would always win.
+   */
+  private static List<FailoverCandidate> levelled(
+      ClusterView view, List<FailoverCandidate> standbys) {
+    FailoverCandidate furthest =
+        Collections.max(
+            standbys,
+            Comparator.comparing(FailoverCandidate::common)
+                .thenComparing(c -> keepsUp(view, c.node())));
+    return standbys.stream().map(c -> keepsUp(view, c.node()) ? c.levelWith(furthest) : c).toList();
+  }
+
+  /** Whether the standby streams, and has received about as much WAL as any other. */
+  public static boolean keepsUp(ClusterView view, NodeId id) {
+    if (view.runningPrimary().isEmpty()) {
+      return view.runningStandby(id).filter(ObservedServer.Standby::receiving).isPresent();
+    }
+    return stream(view, id)
+        .filter(own ->
+            view.state().nodes().ids().stream()
+                .flatMap(other -> stream(view, other).stream())
+                .allMatch(w -> w.flushed().bytesSince(own.flushed()) <= USUAL_LAG_BYTES))
+        .isPresent();
+  }
+
+  private static Optional<Walsender> stream(ClusterView view, NodeId id) {
+    return view.state()
+        .nodes()
+        .grantOf(id)
+        .flatMap(grant -> view.runningPrimary().flatMap(p -> p.walsender(grant.applicationName())))
+        .filter(Walsender::streaming);
+  }
+
+  private static boolean suffice(ClusterView view, List<FailoverCandidate> standbys) {
+    CandidateProof proof = new CandidateProof(view, standbys);
+    // No number of standbys fences a primary that acknowledges commits alone. What does, its own
+    // agent or the end of its lease, comes with its failure.
+    boolean fences =
+        view.state().reign().filter(Reign::mayBeAsync).isPresent()
+            || proof.fences(Optional.empty()).isPresent();
+    return fences && proof.completeness().isPresent() && mayOneBePromoted(view, standbys);
+  }
+
+  /** Whether the settings allow that one of the candidates becomes primary. */
+  public static boolean mayOneBePromoted(ClusterView view, List<FailoverCandidate> candidates) {
+    return candidates.stream()
+        .flatMap(c -> view.state().nodes().find(c.node()).stream())
+        .anyMatch(node -> node.settings().promotion() != PromotionPriority.MUST_NOT);
+  }
+
+  private static Optional<Obstacle> obstacle(ClusterView view, Reign reign, NodeId id) {
+    Node node = view.state().nodes().find(id).orElseThrow();
+    Optional<AgentReport> report = view.report(id);
+    if (report.isEmpty()) {
+      return Optional.of(Obstacle.AGENT_SILENT);
+    }
+    if (!isStandby(report)) {
+      return Optional.of(
+          node.rebuild().isPresent() ? Obstacle.BEING_REBUILT : Obstacle.SERVER_NOT_RUNNING);
+    }
+    if (node.settings().promotion() == PromotionPriority.MUST_NOT) {
+      return Optional.of(Obstacle.PROMOTION_FORBIDDEN);
+    }
+    if (stream(view, id).isEmpty() && view.runningPrimary().isPresent()) {
+      return Optional.of(Obstacle.NOT_STREAMING);
+    }
+    if (!LimitComparison.of(view, id).isEmpty()) {
+      return Optional.of(Obstacle.SETTINGS_TOO_LOW);
+    }
+    return reign.newestRule().rule().isAsync() || reign.newestRule().rule().names(id)
+        ? Optional.empty()
+        : Optional.of(
+            node.settings().acknowledge()
+                ? Obstacle.NOT_SYNC_STANDBY
+                : Obstacle.NEVER_SYNC_STANDBY);
+  }
+
+  private static boolean isStandby(Optional<AgentReport> report) {
+    return report.filter(r -> r.server() instanceof ObservedServer.Standby).isPresent();
+  }
+}

@@ -1,0 +1,215 @@
+package dev.primacy.core.preflight;
+
+import dev.primacy.core.candidate.MissingWal;
+import dev.primacy.core.candidate.UnfollowedPrimary;
+import dev.primacy.core.candidate.OperatorEvidence;
+import dev.primacy.core.candidate.CandidateProof;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.node.ObservedServer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Checks made before an operator forces a failover without full evidence that it is safe. They show
+ * whether it is possible, what the operator must attest, and what would be lost.
+ *
+ * @param findings the results of the checks; all must have passed
+ * @param fencing how the old primary can be fenced
+ * @param gaps the durability rules under which the node may lack acknowledged commits; empty if
+ *     nothing would be lost
+ * @param lacks how many bytes of the old primary's known WAL the node lacks; empty if unknown, or
+ *     if there is no gap
+ * @param held where the node's own WAL ends
+ * @param seen the last known end of the old primary's WAL; empty if unknown
+ * @param seenMillisAgo milliseconds since the old primary's agent last reported; empty if it never
+ *     did
+ */
+public record ForcedFailoverPreflight(
+    NodeId from,
+    NodeId to,
+    List<Finding> findings,
+    Fencing fencing,
+    List<Gap> gaps,
+    Optional<Long> lacks,
+    Optional<Position> held,
+    Optional<Position> seen,
+    Optional<Long> seenMillisAgo) {
+
+  /** The checks, in the order in which they are made. */
+  public enum Check {
+    NODE_KNOWN,
+    PRIMARY_NOT_HEALTHY,
+    NODE_ANSWERS,
+    NODE_MAY_BE_PRIMARY,
+    NODE_HOLDS_MOST
+  }
+
+  /** How the old primary can be fenced. */
+  public enum Fencing {
+    /** There is evidence that it is fenced, or its own agent answers and can stop it. */
+    PROVABLE,
+    /** There is no evidence: an operator must attest that it is down. */
+    NEEDS_STATEMENT,
+    /** It is seen to be alive, and its agent does not answer. No attestation helps. */
+    SEEN_ALIVE
+  }
+
+  /** The result of one check. */
+  public record Finding(Check check, boolean passed, String found) {}
+
+  /**
+   * A durability rule under which the node may lack acknowledged commits.
+   *
+   * @param rule the rule as text
+   * @param vouching its standbys that still hold everything they acknowledged
+   * @param needed how many of them are needed to prove that the node holds every commit
+   */
+  public record Gap(long epoch, long number, String rule, List<NodeId> vouching, int needed) {}
+
+  public ForcedFailoverPreflight {
+    findings = List.copyOf(findings);
+    gaps = List.copyOf(gaps);
+  }
+
+  /**
+   * @param to the node that the operator wants to promote
+   */
+  public static ForcedFailoverPreflight of(ClusterView view, NodeId to) {
+    Reign last = view.state().reigns().getLast();
+    List<FailoverCandidate> candidates = candidates(view, to);
+    Optional<FailoverCandidate> node =
+        candidates.stream().filter(r -> r.node().equals(to)).findFirst();
+    CandidateProof proof = new CandidateProof(view, candidates);
+    List<Gap> gaps = proof.gaps().stream().map(ForcedFailoverPreflight::gap).toList();
+    Optional<MissingWal> shortfall = node.map(r -> MissingWal.of(view, last, r, Optional.empty()));
+    return new ForcedFailoverPreflight(
+        last.primary(),
+        to,
+        findings(view, to, candidates, node),
+        fencing(view, last.primary(), proof),
+        gaps,
+        gaps.isEmpty() ? Optional.empty() : node.flatMap(r -> lacks(view, r, proof)),
+        node.map(FailoverCandidate::end),
+        shortfall.flatMap(MissingWal::seen),
+        view.sight(last.primary()).report().map(h -> view.now().millisSince(h.at())));
+  }
+
+  public boolean isPossible() {
+    return findings.stream().allMatch(Finding::passed) && fencing != Fencing.SEEN_ALIVE;
+  }
+
+  public boolean losesNothing() {
+    return gaps.isEmpty();
+  }
+
+  /**
+   * Returns the candidates to compare. A stopped server counts only if it is the requested node,
+   * because it may never start again.
+   */
+  private static List<FailoverCandidate> candidates(ClusterView view, NodeId to) {
+    return FailoverCandidate.conceivable(view).stream()
+        .filter(r ->
+            r.node().equals(to)
+                || view.report(r.node())
+                    .filter(s -> s.server() instanceof ObservedServer.Standby)
+                    .isPresent())
+        .toList();
+  }
+
+  private static Optional<Long> lacks(
+      ClusterView view, FailoverCandidate node, CandidateProof proof) {
+    List<Optional<Long>> each =
+        proof.gaps().stream()
+            .map(g -> MissingWal.of(view, g.reign(), node, Optional.empty()).bytes())
+            .toList();
+    return each.stream().allMatch(Optional::isPresent)
+        ? each.stream().flatMap(Optional::stream).max(Comparator.naturalOrder())
+        : Optional.empty();
+  }
+
+  private static Gap gap(CandidateProof.Gap gap) {
+    return new Gap(
+        gap.reign().epoch().number(),
+        gap.rule().number(),
+        gap.rule().rule().toString(),
+        gap.vouching(),
+        gap.rule().rule().candidatesNeeded());
+  }
+
+  private static Fencing fencing(ClusterView view, NodeId primary, CandidateProof proof) {
+    if (proof.fences(Optional.empty()).isPresent() || view.report(primary).isPresent()) {
+      return Fencing.PROVABLE;
+    }
+    return OperatorEvidence.isSeenAlive(view, primary)
+        ? Fencing.SEEN_ALIVE
+        : Fencing.NEEDS_STATEMENT;
+  }
+
+  private static List<Finding> findings(
+      ClusterView view,
+      NodeId to,
+      List<FailoverCandidate> candidates,
+      Optional<FailoverCandidate> node) {
+    ClusterState state = view.state();
+    List<Finding> found = new ArrayList<>();
+    boolean known = state.nodes().find(to).isPresent();
+    found.add(new Finding(Check.NODE_KNOWN, known, to + (known ? " is known" : " is unknown")));
+    boolean healthy =
+        state.primary().isPresent()
+            && view.is(Verdict.HEALTHY)
+            && !UnfollowedPrimary.isSuspected(view);
+    found.add(
+        new Finding(
+            Check.PRIMARY_NOT_HEALTHY,
+            !healthy,
+            healthy
+                ? "the primary is healthy; to replace it without loss: primacy switchover"
+                : "the primary is " + view.judgement().verdict()));
+    found.add(
+        new Finding(
+            Check.NODE_ANSWERS,
+            node.isPresent(),
+            "the agent of %s %s"
+                .formatted(
+                    to,
+                    node.isPresent() ? "answers" : "does not answer, or its node has no data")));
+    PromotionPriority promotion =
+        state.nodes().find(to).map(n -> n.settings().promotion()).orElse(PromotionPriority.NEUTRAL);
+    found.add(
+        new Finding(
+            Check.NODE_MAY_BE_PRIMARY,
+            promotion != PromotionPriority.MUST_NOT,
+            to + " has promotion priority " + promotion));
+    node.ifPresent(r -> found.add(holdsMost(r, candidates)));
+    return found;
+  }
+
+  private static Finding holdsMost(FailoverCandidate node, List<FailoverCandidate> candidates) {
+    FailoverCandidate most =
+        candidates.stream()
+            .max(Comparator.comparing(FailoverCandidate::common))
+            .filter(m -> !isEqual(m, node))
+            .orElse(node);
+    boolean itself = most.node().equals(node.node());
+    return new Finding(
+        Check.NODE_HOLDS_MOST,
+        itself,
+        itself
+            ? "no node that answers holds more WAL than " + node.node()
+            : "%s holds more WAL, up to %s; %s holds it only up to %s"
+                .formatted(most.node(), most.common(), node.node(), node.common()));
+  }
+
+  private static boolean isEqual(FailoverCandidate one, FailoverCandidate other) {
+    return one.common().equals(other.common());
+  }
+}

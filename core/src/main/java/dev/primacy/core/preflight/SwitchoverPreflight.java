@@ -1,0 +1,175 @@
+package dev.primacy.core.preflight;
+
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.PeerConnections;
+import static java.util.stream.Collectors.joining;
+
+import dev.primacy.core.cluster.ClusterTopology.Phase;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.OperationProblem;
+import dev.primacy.core.operation.OperationProblem.Kind;
+import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * Checks whether a switchover's target could take over at once, without lost commits or waiting
+ * clients. The checks are made before a switchover, and repeated before it interrupts any client.
+ */
+public final class SwitchoverPreflight {
+
+  /** The checks, in the order in which they are made. */
+  public enum Check {
+    NOTHING_ELSE_UNDER_WAY,
+    PRIMARY_HEALTHY,
+    TARGET_KNOWN,
+    TARGET_MAY_BE_PRIMARY,
+    TARGET_STREAMS,
+    TARGET_IS_SYNC_STANDBY,
+    TARGET_CAUGHT_UP,
+    TARGET_REACHED,
+    RULE_SETTLED
+  }
+
+  /**
+   * The result of one check.
+   *
+   * @param found what was found, with figures where there are any
+   */
+  public record Finding(Check check, boolean passed, String found) {}
+
+  private final ClusterView view;
+  private final NodeId target;
+  private final List<Finding> findings = new ArrayList<>();
+  private final List<OperationProblem> problems = new ArrayList<>();
+
+  private SwitchoverPreflight(ClusterView view, NodeId target) {
+    this.view = view;
+    this.target = target;
+  }
+
+  /** Makes all checks, so that the operator sees all obstacles at once. */
+  public static List<Finding> of(ClusterView view, NodeId target) {
+    SwitchoverPreflight plan = new SwitchoverPreflight(view, target);
+    plan.ask();
+    return List.copyOf(plan.findings);
+  }
+
+  /** Returns the first obstacle, in the form in which the log records it. */
+  public static Optional<OperationProblem> hindrance(ClusterView view, NodeId target) {
+    SwitchoverPreflight plan = new SwitchoverPreflight(view, target);
+    plan.ask();
+    return plan.problems.stream().findFirst();
+  }
+
+  private void ask() {
+    Operation operation = view.state().operation();
+    boolean free =
+        operation instanceof Operation.Steady || operation instanceof Operation.PreparingSwitchover;
+    find(
+        Check.NOTHING_ELSE_UNDER_WAY,
+        free,
+        "operation: " + name(operation),
+        OperationProblem.of(Kind.OTHER_OPERATION));
+    Optional<ObservedServer.Primary> primary = view.runningPrimary();
+    find(
+        Check.PRIMARY_HEALTHY,
+        primary.isPresent() && view.is(Verdict.HEALTHY),
+        "the primary is " + view.judgement().verdict(),
+        OperationProblem.primaryIs(view.judgement().verdict()));
+    boolean known =
+        view.state().nodes().find(target).isPresent()
+            && view.state().primary().filter(target::equals).isEmpty();
+    find(
+        Check.TARGET_KNOWN,
+        known,
+        known ? target + " is a standby" : target + " is not a standby",
+        OperationProblem.of(Kind.TARGET_NOT_STANDBY));
+    if (known && primary.isPresent()) {
+      askTarget(view.state().reigns().getLast(), primary.get());
+    }
+  }
+
+  private void askTarget(Reign reign, ObservedServer.Primary primary) {
+    PromotionPriority promotion =
+        view.state().nodes().find(target).map(n -> n.settings().promotion()).orElseThrow();
+    find(
+        Check.TARGET_MAY_BE_PRIMARY,
+        promotion != PromotionPriority.MUST_NOT,
+        target + " has promotion priority " + promotion,
+        OperationProblem.of(Kind.TARGET_MUST_NOT_BE_PRIMARY));
+    Optional<SyncStandbyGrant> grant = view.state().nodes().grantOf(target);
+    Optional<ObservedServer.Walsender> walsender =
+        grant.flatMap(a -> primary.walsender(a.applicationName()));
+    boolean heard =
+        view.report(target)
+            .map(AgentReport::server)
+            .filter(s -> s instanceof ObservedServer.Standby)
+            .isPresent();
+    boolean streams = heard && walsender.filter(ObservedServer.Walsender::streaming).isPresent();
+    find(
+        Check.TARGET_STREAMS,
+        streams,
+        !heard
+            ? "the agent of " + target + " reports no running standby"
+            : target
+                + (streams ? " streams from the primary" : " does not stream from the primary"),
+        OperationProblem.of(heard ? Kind.TARGET_NOT_STREAMING : Kind.TARGET_NOT_RUNNING));
+    LoggedDurabilityRule rule = reign.newestRule();
+    boolean acknowledges = rule.rule().isAsync() || rule.rule().names(target);
+    find(
+        Check.TARGET_IS_SYNC_STANDBY,
+        acknowledges,
+        target + (acknowledges ? " is" : " is not") + " in the durability rule",
+        OperationProblem.of(Kind.TARGET_NOT_SYNC_STANDBY));
+    walsender.ifPresent(w -> {
+      long behind = primary.flushed().bytesSince(w.replayed());
+      find(
+          Check.TARGET_CAUGHT_UP,
+          behind <= view.times().caughtUpBytes() && LimitComparison.of(view, target).isEmpty(),
+          LimitComparison.of(view, target).isEmpty()
+              ? "%s has %d bytes of WAL to replay".formatted(target, behind)
+              : "%s replays no more WAL, because %s is lower than on the primary"
+                  .formatted(target, LimitComparison.of(view, target).getFirst().name()),
+          OperationProblem.targetIsBehind(behind));
+    });
+    List<NodeId> cutOff = PeerConnections.of(view).failedTo(target);
+    find(
+        Check.TARGET_REACHED,
+        cutOff.isEmpty(),
+        cutOff.isEmpty()
+            ? "no other node fails to connect to it"
+            : "%s cannot connect to its PostgreSQL: if it runs, check firewall and address"
+                .formatted(cutOff.stream().map(NodeId::name).collect(joining(", "))),
+        OperationProblem.of(Kind.TARGET_NOT_REACHED));
+    boolean settled =
+        reign.rules().size() == 1 && rule.stage() == LoggedDurabilityRule.Stage.ACTIVE;
+    find(
+        Check.RULE_SETTLED,
+        settled,
+        settled
+            ? "the durability rule is not being changed"
+            : "the durability rule is being changed",
+        OperationProblem.of(Kind.RULE_CHANGING));
+  }
+
+  private void find(Check check, boolean passed, String found, OperationProblem problem) {
+    findings.add(new Finding(check, passed, found));
+    if (!passed) {
+      problems.add(problem);
+    }
+  }
+
+  private static String name(Operation operation) {
+    return Phase.of(operation).name().toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,280 @@
+package dev.primacy.core.view;
+
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.cluster.Node;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.PhaseTime;
+import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.wal.Timeline;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.observation.NodeHighWaterMark;
+import dev.primacy.core.observation.NodeObservations;
+import dev.primacy.core.observation.VerdictWithEvidence;
+import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.core.time.MonoTime;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * A snapshot of everything that a decision may depend on.
+ *
+ * @param times the policy's time limits, adapted to how slow the hosts have been lately
+ * @param judgement the verdict on the current primary
+ * @param suspectedSince since when the primary has been suspected without a break; empty while it
+ *     is not
+ * @param operationSince when this manager first saw the current operation
+ * @param missingSince for each grant in the newest durability rule without a walsender, since when
+ * @param shortSince since when fewer standbys have had a walsender than the newest durability rule
+ *     requires; empty while there are enough
+ * @param unacknowledged WAL that the primary has flushed and too few standbys have acknowledged
+ * @param lastSampled the WAL end of the newest chosen primary when it was last seen running; empty
+ *     if it ended too long after that
+ * @param unseenBytes the most bytes of WAL that it may have written since; empty if unknown
+ * @param leaseEnds when the lease of each earlier primary has certainly expired, by this manager's
+ *     clock; empty if this manager is not the leader
+ * @param acknowledged the furthest WAL position that was acknowledged under each grant in a
+ *     durability rule
+ * @param phaseTimes when this manager saw each phase of the current operation
+ */
+public record ClusterView(
+    ClusterState state,
+    Times times,
+    SortedMap<NodeId, NodeObservations> sights,
+    VerdictWithEvidence judgement,
+    Optional<MonoTime> suspectedSince,
+    MonoTime now,
+    MonoTime operationSince,
+    SortedMap<SyncStandbyGrant, MonoTime> missingSince,
+    Optional<MonoTime> shortSince,
+    Optional<UnacknowledgedWal> unacknowledged,
+    Optional<Position> lastSampled,
+    OptionalLong unseenBytes,
+    SortedMap<NodeId, MonoTime> leaseEnds,
+    SortedMap<SyncStandbyGrant, Position> acknowledged,
+    List<PhaseTime> phaseTimes,
+    PoolerPause poolers,
+    Safeguards safeguards) {
+
+  public ClusterView {
+    phaseTimes = List.copyOf(phaseTimes);
+    sights = Collections.unmodifiableSortedMap(new TreeMap<>(sights));
+    leaseEnds = Collections.unmodifiableSortedMap(new TreeMap<>(leaseEnds));
+    acknowledged = Collections.unmodifiableSortedMap(new TreeMap<>(acknowledged));
+    missingSince = Collections.unmodifiableSortedMap(new TreeMap<>(missingSince));
+  }
+
+  public NodeObservations sight(NodeId node) {
+    return sights.getOrDefault(node, NodeObservations.NOTHING);
+  }
+
+  /**
+   * Returns until when nothing urgent can happen without an input: in a healthy cluster, until the
+   * primary's last report is overdue. Otherwise, this is now.
+   */
+  public MonoTime calmUntil() {
+    return state
+        .primary()
+        .filter(_ -> state.operation() instanceof Operation.Steady)
+        .filter(_ -> judgement.verdict() == Verdict.HEALTHY)
+        .flatMap(node -> sight(node).report())
+        .map(heard -> heard.at().plus(times().doubtful()))
+        .orElse(now);
+  }
+
+  /** Returns how far each node has come. The manager saves this, so that it survives a restart. */
+  public SortedMap<NodeId, NodeHighWaterMark> highWaterMarks() {
+    SortedMap<NodeId, NodeHighWaterMark> marks = new TreeMap<>();
+    sights.forEach((node, sight) -> marks.put(node, sight.most()));
+    return marks;
+  }
+
+  /**
+   * Returns the last report of a node's agent if it can be trusted. It must be recent and about
+   * this cluster's data. The agent must be enrolled and the only one for this node, and its host
+   * must not have been restored to an older state.
+   */
+  public Optional<AgentReport> report(NodeId node) {
+    return report(node, times.silent());
+  }
+
+  private Optional<AgentReport> report(NodeId node, Duration age) {
+    NodeObservations sight = sight(node);
+    return sight.isRestored()
+        ? Optional.empty()
+        : sight.fresh(now, age).filter(r -> r.memory().born() && !isForeign(r));
+  }
+
+  /**
+   * Like {@link #report}, but the agent may be late, as long as its connection is open. Such a
+   * report is a reason to wait for the node, and never evidence.
+   */
+  public Optional<AgentReport> lateReport(NodeId node) {
+    return report(node, times.stuck());
+  }
+
+  /**
+   * Whether a node that the log knows has an agent without a state file, which may still appear.
+   * After a power cut, its volume may be mounted late. If the agent enrolled as a new one, the node
+   * would be evidence for no commit any more, and a cluster whose nodes all do so cannot have a primary
+   * without an operator.
+   *
+   * <p>If the server runs, its host did not just start. Then the agent must enrol at once, because
+   * nobody controls the server until then: it may be an old primary, or follow one.
+   */
+  public boolean isMemoryExpected(NodeId node) {
+    NodeObservations sight = sight(node);
+    return state.nodes().find(node).isPresent()
+        && sight
+            .newbornSince()
+            .filter(since -> now.since(since).compareTo(memoryPatience()) < 0)
+            .isPresent()
+        && sight.report().filter(h -> isRunning(h.report().server())).isEmpty();
+  }
+
+  public static boolean isRunning(ObservedServer server) {
+    return switch (server) {
+      case ObservedServer.Primary _, ObservedServer.Standby _, ObservedServer.Unresponsive _ ->
+          true;
+      case ObservedServer.Down _, ObservedServer.Absent _, ObservedServer.Unusable _ -> false;
+    };
+  }
+
+  /** How long the managers wait for the state file of a known node's agent; 30 s by default. */
+  public Duration memoryPatience() {
+    return times.patience();
+  }
+
+  /**
+   * Whether the node's data counts for nothing: it is older than the recovery of the cluster's
+   * record, and has not been replaced yet.
+   */
+  public boolean hasVoidData(AgentReport report) {
+    return state
+        .nodes()
+        .find(report.node())
+        .flatMap(Node::rebuild)
+        .filter(order -> order.voidsData() && report.memory().rebuilt() < order.order())
+        .isPresent();
+  }
+
+  /** Whether an agent follows a later record than this one. Then these managers decide nothing. */
+  public boolean isSuperseded() {
+    return sights.keySet().stream()
+        .anyMatch(node -> report(node).filter(r -> r.isBeyond(state)).isPresent());
+  }
+
+  /** Whether the reported data belongs to another cluster. */
+  public boolean isForeign(AgentReport report) {
+    return state.systemId().isPresent()
+        && report.facts().systemId().isPresent()
+        && state.systemId().getAsLong() != report.facts().systemId().getAsLong();
+  }
+
+  /**
+   * Returns the next epoch.
+   *
+   * <p>A promotion uses the epoch's number for its timeline, so it must be above the timeline
+   * number of every node. A node that was promoted by hand may be ahead, and a WAL archive refuses
+   * a second history file with the same number.
+   */
+  public Epoch nextEpoch() {
+    long highest =
+        sights.values().stream()
+            .flatMap(sight -> sight.report().stream())
+            .flatMap(heard -> heard.report().server().newestTimeline().stream())
+            .mapToLong(Timeline::number)
+            .max()
+            .orElse(0);
+    return new Epoch(Math.max(state.epoch().number(), highest) + 1);
+  }
+
+  /** Returns the current primary's server if it runs as a primary on the expected timeline. */
+  public Optional<ObservedServer.Primary> runningPrimary() {
+    return state.reign().flatMap(this::runningPrimaryOf);
+  }
+
+  /** Returns the node's server if it runs as a standby. */
+  public Optional<ObservedServer.Standby> runningStandby(NodeId node) {
+    return report(node)
+        .flatMap(r ->
+            r.server() instanceof ObservedServer.Standby s ? Optional.of(s) : Optional.empty());
+  }
+
+  Optional<ObservedServer.Primary> runningPrimaryOf(Reign reign) {
+    return report(reign.primary())
+        .flatMap(r ->
+            r.server() instanceof ObservedServer.Primary p
+                    && p.lineage().current().equals(reign.timeline())
+                ? Optional.of(p)
+                : Optional.empty());
+  }
+
+  /** Whether commits wait for the primary's own disk longer than a slow disk would explain. */
+  public boolean isStuck(ObservedServer.Primary primary) {
+    return primary.commitWaitMillis() >= times().stuck().toMillis();
+  }
+
+  /** Whether every lease of the node's agent has expired, whichever leader granted it. */
+  public boolean isLeaseOver(NodeId node) {
+    MonoTime end = leaseEnds.get(node);
+    return end != null && !now.isBefore(end);
+  }
+
+  public boolean is(Verdict verdict) {
+    return judgement.verdict() == verdict;
+  }
+
+  public boolean operationLasts(Duration limit) {
+    return now.since(operationSince).compareTo(limit) >= 0;
+  }
+
+  /** Whether a confirmed primary accepts writes, as far as this manager knows. */
+  public boolean isPrimaryUp() {
+    return isPrimaryConfirmed() && mayServe(judgement.verdict());
+  }
+
+  private boolean isPrimaryConfirmed() {
+    return switch (state.operation()) {
+      case Operation.Steady _, Operation.PreparingSwitchover _ -> true;
+      case Operation.Created _,
+          Operation.Bootstrapping _,
+          Operation.StoppingPrimary _,
+          Operation.ChoosingPrimary _,
+          Operation.Promoting _ ->
+          false;
+    };
+  }
+
+  /** Whether there is a sign of life, and no sign that commits hang. */
+  private static boolean mayServe(Verdict verdict) {
+    return switch (verdict) {
+      case HEALTHY, AGENT_SILENT, CUT_OFF, OVERLOADED -> true;
+      case CRASHED,
+          UNREACHABLE,
+          FROZEN,
+          STORAGE_HUNG,
+          STOPPING,
+          REPLACED_BY_ORDER,
+          BECOMING_PRIMARY,
+          SUSPECTED,
+          STATE_LOST,
+          DUPLICATE,
+          PROMOTION_FAILED,
+          NOT_FOLLOWED,
+          UNKNOWN ->
+          false;
+    };
+  }
+}

@@ -1,0 +1,63 @@
+package dev.primacy.core.view;
+
+import dev.primacy.core.evidence.Verdict;
+import java.util.Optional;
+
+/**
+ * Why the leader commits no command to the log at the moment. Messages for operators are written
+ * elsewhere.
+ */
+public enum NoActionReason {
+  /** Agents already obey managers of a later generation. */
+  SUPERSEDED,
+  NOTHING_TO_DO,
+  PRIMARY_HEALTHY,
+  PRIMARY_SUSPECTED,
+  AGENT_SILENT_DATABASE_ANSWERS,
+  STANDBY_HEARS_PRIMARY,
+  PRIMARY_OVERLOADED,
+  WAITING_FOR_CHECKPOINT,
+  WAITING_FOR_POOLERS,
+  WAITING_FOR_PRIMARY_TO_STOP,
+  WAITING_FOR_TARGET,
+  NODE_CLAIMED_TWICE,
+  NOBODY_COULD_REPLACE_IT,
+  AUTOMATION_OFF,
+  /** After many failovers in a row, the next one waits: see {@code FailoverDelay}. */
+  TOO_MANY_FAILOVERS,
+  NO_NODE_TO_BOOTSTRAP,
+  BOOTSTRAPPING,
+  WAITING_FOR_CANDIDATES,
+  OLD_PRIMARY_NOT_FENCED,
+  WAITING_FOR_LEASE,
+  CANDIDATES_INCOMPLETE,
+  LOSS_BEYOND_ACCEPTED,
+  ONLY_EXCLUDED_NODES_ARE_COMPLETE,
+  WAITING_FOR_OLD_PRIMARY,
+  PROMOTING,
+  WAITING_FOR_FIRST_COMMIT,
+  /** No other node can connect to the new primary, so its first commit is not acknowledged. */
+  NEW_PRIMARY_NOT_FOLLOWED,
+  WAITING_FOR_RULE,
+  WAITING_FOR_BARRIER,
+  TOO_FEW_SYNC_STANDBYS;
+
+  /**
+   * Returns the reason why a primary with this verdict is not replaced. Empty if the primary is
+   * lost, so that a failover is due.
+   */
+  public static Optional<NoActionReason> againstFailover(Verdict verdict) {
+    return switch (verdict) {
+      case HEALTHY -> Optional.of(PRIMARY_HEALTHY);
+      case AGENT_SILENT -> Optional.of(AGENT_SILENT_DATABASE_ANSWERS);
+      case OVERLOADED -> Optional.of(PRIMARY_OVERLOADED);
+      case STOPPING -> Optional.of(WAITING_FOR_PRIMARY_TO_STOP);
+      case CUT_OFF -> Optional.of(STANDBY_HEARS_PRIMARY);
+      case DUPLICATE -> Optional.of(NODE_CLAIMED_TWICE);
+      case SUSPECTED, UNKNOWN, REPLACED_BY_ORDER, BECOMING_PRIMARY ->
+          Optional.of(PRIMARY_SUSPECTED);
+      case CRASHED, UNREACHABLE, FROZEN, STORAGE_HUNG, STATE_LOST, PROMOTION_FAILED, NOT_FOLLOWED ->
+          Optional.empty();
+    };
+  }
+}

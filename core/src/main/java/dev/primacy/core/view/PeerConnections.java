@@ -1,0 +1,65 @@
+package dev.primacy.core.view;
+
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.observation.ProbeResult;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Tells whether other nodes could recently connect to a node's PostgreSQL server. Their agents try
+ * it when the managers ask them to. Only such an attempt shows whether a standby could follow a
+ * node that was not primary before: a firewall may admit connections to the old primary only.
+ */
+public final class PeerConnections {
+
+  private final ClusterView view;
+
+  private PeerConnections(ClusterView view) {
+    this.view = view;
+  }
+
+  public static PeerConnections of(ClusterView view) {
+    return new PeerConnections(view);
+  }
+
+  /** Whether any node has recently connected to {@code node}. */
+  public boolean isReached(NodeId node) {
+    return tried(node).anyMatch(e -> e.getValue().answer().isSignOfLife());
+  }
+
+  /** Whether the node has accepted a connection, and only its answer did not come in time. */
+  public boolean isSlow(NodeId node) {
+    return tried(node).anyMatch(e -> e.getValue().answer() == ProbeResult.Answer.MUTE);
+  }
+
+  /** The nodes that have recently failed to connect to {@code node}. */
+  public List<NodeId> failedTo(NodeId node) {
+    return failures(node).map(Map.Entry::getKey).toList();
+  }
+
+  /** The same, as evidence for the log. */
+  public List<Observation> evidenceAgainst(NodeId node) {
+    return failures(node)
+        .map(e ->
+            new Observation(
+                "agent " + e.getKey(),
+                e.getValue().answer().seen(),
+                view.now().millisSince(e.getValue().at())))
+        .toList();
+  }
+
+  private Stream<Map.Entry<NodeId, ProbeResult.Asked>> failures(NodeId node) {
+    return tried(node).filter(e -> !e.getValue().answer().isSignOfLife());
+  }
+
+  private Stream<Map.Entry<NodeId, ProbeResult.Asked>> tried(NodeId node) {
+    return view.sight(node).asked().entrySet().stream()
+        .filter(e -> isRecent(e.getValue()) && view.report(e.getKey()).isPresent());
+  }
+
+  private boolean isRecent(ProbeResult.Asked asked) {
+    return view.now().since(asked.at()).compareTo(view.times().grace()) <= 0;
+  }
+}

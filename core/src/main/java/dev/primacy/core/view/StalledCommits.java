@@ -1,0 +1,88 @@
+package dev.primacy.core.view;
+
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.ObservedServer.Walsender;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Describes why commits hang on a running primary: too few standbys acknowledge them.
+ *
+ * @param lasting how long a commit has been waiting
+ * @param required how many standbys must acknowledge it
+ * @param missing the standbys of the durability rule that have not acknowledged it
+ * @param untilAsyncFallback time left until Primacy lets commits continue with fewer standbys;
+ *     empty if the policy forbids that, or if enough standbys are connected and only fail to flush
+ */
+public record StalledCommits(
+    Duration lasting, int required, List<Missing> missing, Optional<Duration> untilAsyncFallback) {
+
+  /** Shorter waits are not reported: replacing a standby in the rule may take this long. */
+  static final Duration WORTH_TELLING = Duration.ofSeconds(2);
+
+  /** Why a standby acknowledges nothing, as the primary sees it. */
+  public enum Absence {
+    NOT_CONNECTED,
+    /** It still fetches older WAL. */
+    CATCHING_UP,
+    /** It is connected, but does not report that the WAL has reached its disk. */
+    NOT_FLUSHING
+  }
+
+  /** A standby whose acknowledgement a commit waits for. */
+  public record Missing(NodeId node, Absence absence) {}
+
+  public StalledCommits {
+    missing = List.copyOf(missing);
+  }
+
+  /** Returns empty while commits succeed, or if no running primary reports to this manager. */
+  public static Optional<StalledCommits> of(ClusterView view) {
+    return view.runningPrimary()
+        .flatMap(primary ->
+            view.unacknowledged()
+                .filter(wal -> view.now().since(wal.since()).compareTo(WORTH_TELLING) >= 0)
+                .map(wal -> of(view, primary, wal)));
+  }
+
+  private static StalledCommits of(
+      ClusterView view, ObservedServer.Primary primary, UnacknowledgedWal wal) {
+    DurabilityRule rule =
+        UnacknowledgedWal.ruleInEffect(view.state().reign().orElseThrow(), primary);
+    List<Missing> missing =
+        rule.syncStandbys().stream().flatMap(a -> missing(a, primary, wal).stream()).toList();
+    return new StalledCommits(
+        view.now().since(wal.since()), rule.required(), missing, untilAsyncFallback(view));
+  }
+
+  private static Optional<Missing> missing(
+      SyncStandbyGrant a, ObservedServer.Primary primary, UnacknowledgedWal wal) {
+    Optional<Walsender> walsender = primary.walsender(a.applicationName());
+    if (walsender.isEmpty()) {
+      return Optional.of(new Missing(a.node(), Absence.NOT_CONNECTED));
+    }
+    if (!walsender.get().streaming()) {
+      return Optional.of(new Missing(a.node(), Absence.CATCHING_UP));
+    }
+    return walsender.get().flushed().isBefore(wal.end())
+        ? Optional.of(new Missing(a.node(), Absence.NOT_FLUSHING))
+        : Optional.empty();
+  }
+
+  private static Optional<Duration> untilAsyncFallback(ClusterView view) {
+    ClusterState state = view.state();
+    return view.shortSince()
+        .flatMap(since ->
+            state
+                .policy()
+                .asyncFallback()
+                .waitWith(state.nodes().size() - 1)
+                .map(limit -> limit.minus(view.now().since(since))))
+        .map(left -> left.isNegative() ? Duration.ZERO : left);
+  }
+}

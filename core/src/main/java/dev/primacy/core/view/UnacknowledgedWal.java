@@ -1,0 +1,68 @@
+package dev.primacy.core.view;
+
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.ObservedServer.Walsender;
+import dev.primacy.core.time.MonoTime;
+import java.util.Comparator;
+import java.util.Optional;
+
+/**
+ * A WAL position that the primary has flushed and too few standbys have acknowledged. A commit at
+ * that position is still waiting.
+ *
+ * <p>The same position is watched until it is acknowledged, not always the newest one. Under load,
+ * even a healthy standby is a little behind the newest.
+ *
+ * @param epoch the epoch of the primary
+ * @param since when this manager first heard that the primary had flushed up to {@code end}
+ */
+public record UnacknowledgedWal(Epoch epoch, Lsn end, MonoTime since) {
+
+  /** Returns the position to watch after a primary's report; empty if all WAL is acknowledged. */
+  public static Optional<UnacknowledgedWal> after(
+      Optional<UnacknowledgedWal> before,
+      Reign reign,
+      ObservedServer.Primary primary,
+      MonoTime now) {
+    Lsn acknowledged = acknowledged(ruleInEffect(reign, primary), primary);
+    Optional<UnacknowledgedWal> still =
+        before.filter(w -> w.epoch.equals(reign.epoch()) && acknowledged.isBefore(w.end));
+    if (still.isPresent() || !acknowledged.isBefore(primary.flushed())) {
+      return still;
+    }
+    return Optional.of(new UnacknowledgedWal(reign.epoch(), primary.flushed(), now));
+  }
+
+  /** Returns the durability rule that is proven to be loaded, or else the active one. */
+  static DurabilityRule ruleInEffect(Reign reign, ObservedServer.Primary primary) {
+    return reign.rules().stream()
+        .filter(r -> primary.hasLoaded(r.number()))
+        .findFirst()
+        .or(() -> reign.rules().stream().findFirst())
+        .map(LoggedDurabilityRule::rule)
+        .orElse(DurabilityRule.NONE_REQUIRED);
+  }
+
+  /**
+   * Returns the position up to which commits are released. PostgreSQL ignores standbys that are
+   * still catching up.
+   */
+  private static Lsn acknowledged(DurabilityRule rule, ObservedServer.Primary primary) {
+    if (rule.isAsync()) {
+      return primary.flushed();
+    }
+    return rule.syncStandbys().stream()
+        .flatMap(a -> primary.walsender(a.applicationName()).stream())
+        .filter(Walsender::streaming)
+        .map(Walsender::flushed)
+        .sorted(Comparator.reverseOrder())
+        .skip(rule.required() - 1L)
+        .findFirst()
+        .orElse(Lsn.ZERO);
+  }
+}

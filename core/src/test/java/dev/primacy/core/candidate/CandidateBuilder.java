@@ -1,0 +1,39 @@
+package dev.primacy.core.candidate;
+
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.given.MemoryBuilder;
+import dev.primacy.core.given.Texts;
+import dev.primacy.core.node.ObservedServer;
+
+/** Builds failover candidates; by default, each is evidence for everything. */
+final class CandidateBuilder {
+
+  private final NodeId node;
+  private long forgotten;
+
+  CandidateBuilder(NodeId node) {
+    this.node = node;
+  }
+
+  static CandidateBuilder candidate(String name) {
+    return new CandidateBuilder(Texts.node(name));
+  }
+
+  CandidateBuilder forgetting(long admission) {
+    forgotten = admission;
+    return this;
+  }
+
+  FailoverCandidate build(ObservedServer.Standby standby) {
+    return new FailoverCandidate(
+        node,
+        standby.end(),
+        standby.end(),
+        standby.lineage(),
+        standby.replayed(),
+        standby.marker(),
+        MemoryBuilder.aMemory().forgotten(forgotten).build(),
+        true,
+        false);
+  }
+}

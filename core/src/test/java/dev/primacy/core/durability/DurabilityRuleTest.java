@@ -1,0 +1,64 @@
+package dev.primacy.core.durability;
+
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.cluster.AsyncFallbackPolicy;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class DurabilityRuleTest {
+
+  private static final SyncStandbyGrant B = new SyncStandbyGrant(new NodeId("b"), 2);
+  private static final SyncStandbyGrant C = new SyncStandbyGrant(new NodeId("c"), 3);
+
+  @Test
+  void asksPostgresByAdmissionInOneOrder() {
+    assertThat(DurabilityRule.any(1, List.of(C, B)).standbyNames())
+        .isEqualTo("ANY 1 (\"b_2\", \"c_3\")");
+    assertThat(DurabilityRule.any(1, List.of(C, B)))
+        .isEqualTo(DurabilityRule.any(1, List.of(B, C)));
+  }
+
+  @Test
+  void nobodyToAskIsNotTheSameAsAskingNobody() {
+    assertThat(DurabilityRule.any(1, List.of()).standbyNames()).isEqualTo(DurabilityRule.SENTINEL);
+    assertThat(DurabilityRule.any(1, List.of()).isAsync()).isFalse();
+    assertThat(DurabilityRule.NONE_REQUIRED.standbyNames()).isEmpty();
+    assertThat(DurabilityRule.NONE_REQUIRED.isAsync()).isTrue();
+  }
+
+  @Test
+  void aNodeCountsOnce() {
+    SyncStandbyGrant again = new SyncStandbyGrant(B.node(), 9);
+    assertThatIllegalArgumentException().isThrownBy(() -> DurabilityRule.any(1, List.of(B, again)));
+    assertThatIllegalArgumentException().isThrownBy(() -> DurabilityRule.any(-1, List.of(B)));
+    assertThatIllegalArgumentException().isThrownBy(() -> DurabilityRule.any(0, List.of(B)));
+    assertThatIllegalArgumentException().isThrownBy(() -> new SyncStandbyGrant(B.node(), 0));
+  }
+
+  /** Checks the table in the protocol document that shows which failures (A, W) tolerates. */
+  @ParameterizedTest
+  @CsvSource({"1, 1, 1", "2, 1, 2", "2, 2, 1", "3, 2, 2", "4, 2, 3", "5, 3, 3", "0, 1, 0"})
+  void needsSoManyRecruits(int acknowledgers, int required, int recruits) {
+    List<SyncStandbyGrant> all =
+        IntStream.rangeClosed(1, acknowledgers)
+            .mapToObj(i -> new SyncStandbyGrant(new NodeId("n" + i), i))
+            .toList();
+    assertThat(DurabilityRule.any(required, all).candidatesNeeded()).isEqualTo(recruits);
+  }
+
+  @Test
+  void degradesBySizeOnlyWithASingleStandby() {
+    assertThat(new AsyncFallbackPolicy.BySize().waitWith(1)).isPresent();
+    assertThat(new AsyncFallbackPolicy.BySize().waitWith(2)).isEmpty();
+    assertThat(new AsyncFallbackPolicy.Never().waitWith(1)).isEmpty();
+    assertThat(new AsyncFallbackPolicy.After(Duration.ofSeconds(3)).waitWith(5))
+        .hasValue(Duration.ofSeconds(3));
+  }
+}

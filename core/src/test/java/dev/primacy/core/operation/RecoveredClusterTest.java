@@ -1,0 +1,147 @@
+package dev.primacy.core.operation;
+
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.cluster.Node;
+import dev.primacy.core.id.RecoveryGeneration;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.cluster.AllClusters;
+import dev.primacy.core.cluster.Entry;
+import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.cluster.AllClusters.Outcome;
+import dev.primacy.core.cluster.Entry.Change.InCluster;
+import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
+import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.Texts;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests a cluster's record after managers that had lost it have taken it over from the agents. */
+final class RecoveredClusterTest {
+
+  private static final RecoveryGeneration SECOND = RecoveryGeneration.FIRST.next(5);
+
+  private final ClusterState record =
+      aCluster().withPrimary("a").withStandby("b").withStandby("c").state();
+
+  private static AllClusters.Applied recover(
+      AllClusters states, ClusterState record, RecoveryGeneration generation, String gone) {
+    return states.apply(
+        new Entry(new RecoverCluster(record, generation, Texts.nodes(gone)), 77), 9);
+  }
+
+  private ClusterState recovered(String gone) {
+    return recover(AllClusters.NONE, record, SECOND, gone).states().find(record.id()).orElseThrow();
+  }
+
+  @Test
+  void goesOnAsItWasUnderANewGeneration() {
+    ClusterState after = recovered("nobody");
+    assertThat(after.generation()).isEqualTo(SECOND);
+    assertThat(after.epoch()).isEqualTo(record.epoch());
+    assertThat(after.operation()).isEqualTo(record.operation());
+    assertThat(after.reigns()).isEqualTo(record.reigns());
+    assertThat(after.nodes()).isEqualTo(record.nodes());
+    assertThat(after.history()).isEqualTo(record.history());
+  }
+
+  /**
+   * Agents compare all these numbers for ever, although the log of the new managers begins at 0.
+   */
+  @Test
+  void everyNumberIsAboveTheEarlierOnes() {
+    AllClusters states = recover(AllClusters.NONE, record, SECOND, "nobody").states();
+    ClusterState after = states.find(record.id()).orElseThrow();
+    assertThat(after.revision()).isGreaterThan(record.revision());
+    assertThat(after.lastGrant()).isGreaterThan(record.lastGrant() + 100);
+    ReplicatedCommand rule =
+        new ReplicatedCommand.ChangeRule(
+            DurabilityRule.any(1, List.of(record.nodes().grantOf(Texts.node("b")).orElseThrow())));
+    ClusterState next =
+        states
+            .apply(new Entry(new InCluster(record.id(), after.revision(), rule), 0), 10)
+            .states()
+            .find(record.id())
+            .orElseThrow();
+    assertThat(next.revision()).isEqualTo(after.revision() + 1);
+    assertThat(next.reigns().getLast().newestRule().number()).isEqualTo(next.revision());
+  }
+
+  /** Only a missing node may know what the managers in between have numbered. */
+  @Test
+  void aRecordThatIsRecoveredAgainLeavesTheNumbersOfTheFirstRecoveryFree() {
+    ClusterState first = recovered("a");
+    ClusterState again =
+        recover(AllClusters.NONE, record, SECOND.next(1), "a")
+            .states()
+            .find(record.id())
+            .orElseThrow();
+    assertThat(again.lastGrant()).isGreaterThan(first.lastGrant() + 100);
+    assertThat(again.epoch().number()).isGreaterThan(first.epoch().number() + 1);
+  }
+
+  /** The nodes given up may have been promoted in epochs that no other node knows. */
+  @Test
+  void anEpochBeginsFarAboveWhereNodesAreGivenUp() {
+    ClusterState after = recovered("a");
+    assertThat(after.epoch().number()).isGreaterThan(record.epoch().number() + 1);
+    assertThat(after.operation()).isInstanceOf(Operation.ChoosingPrimary.class);
+    assertThat(after.reigns()).isEqualTo(record.reigns());
+    assertThat(after.nodes().byId().values()).allMatch(node -> node.grant().isEmpty());
+    assertThat(after.history().getLast().problem())
+        .contains(OperationProblem.managersLost(List.of(Texts.node("a"))));
+  }
+
+  @Test
+  void whatAGivenUpNodeHoldsIsVoidUntilItIsReplaced() {
+    ClusterState after = recovered("a");
+    assertThat(isVoid(after, "a")).isTrue();
+    assertThat(isVoid(after, "b")).isFalse();
+    ReplicatedCommand again =
+        new ReplicatedCommand.Register(Texts.node("a"), NodeSettings.at("a:5432"), false);
+    ClusterState reborn = after.apply(again, after.revision(), after.revision() + 1, 0);
+    assertThat(isVoid(reborn, "a")).as("also when its agent lost its memory").isTrue();
+  }
+
+  private static boolean isVoid(ClusterState state, String name) {
+    return state
+        .nodes()
+        .find(Texts.node(name))
+        .flatMap(Node::rebuild)
+        .filter(Node.Rebuild::voidsData)
+        .isPresent();
+  }
+
+  @Test
+  void anOlderGenerationTakesNothingOver() {
+    AllClusters states = recover(AllClusters.NONE, record, SECOND, "nobody").states();
+    for (RecoveryGeneration generation :
+        List.of(RecoveryGeneration.FIRST, RecoveryGeneration.FIRST.next(4), SECOND)) {
+      AllClusters.Applied second = recover(states, record, generation, "nobody");
+      assertThat(second.outcome()).as("generation " + generation).isEqualTo(Outcome.STALE);
+      assertThat(second.states()).isEqualTo(states);
+    }
+    assertThat(recover(states, record, SECOND.next(0), "nobody").outcome()).isEqualTo(Outcome.DONE);
+  }
+
+  @Test
+  void numbersOfAGenerationAreAboveAllEarlierOnes() {
+    assertThat(RecoveryGeneration.FIRST.numberOf(17)).isEqualTo(17);
+    assertThat(SECOND.numberOf(0)).isGreaterThan(RecoveryGeneration.FIRST.numberOf(1L << 39));
+    assertThat(SECOND.next(0).numberOf(0)).isGreaterThan(SECOND.numberOf(1L << 39));
+  }
+
+  @Test
+  void onlyTheLastOperationsAreKeptByAgents() {
+    ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
+    for (int i = 0; i < 5; i++) {
+      cluster.begin();
+    }
+    ClusterState short3 = cluster.state().withLastOperations(3);
+    assertThat(short3.history()).hasSize(3).endsWith(cluster.state().history().getLast());
+    assertThat(short3.withLastOperations(9)).isEqualTo(short3);
+  }
+}

@@ -1,0 +1,134 @@
+package dev.primacy.core.preflight;
+
+import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.candidate.CandidateRanking;
+import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.evidence.Ranked;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.preflight.FailoverReadiness.Blocker;
+import dev.primacy.core.preflight.FailoverReadiness.Obstacle;
+import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.StandbyBuilder;
+import dev.primacy.core.given.Texts;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.safeguard.Safeguards;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+final class FailoverReadinessTest {
+
+  private final ClusterBuilder cluster =
+      aCluster().withPrimary("a").withStandby("b").withStandby("c");
+
+  private FailoverReadiness readiness() {
+    return FailoverReadiness.of(cluster.view()).orElseThrow();
+  }
+
+  private void assertObstacle(String node, Obstacle obstacle) {
+    assertThat(readiness().obstacles()).isEqualTo(Map.of(Texts.node(node), obstacle));
+  }
+
+  @Test
+  void eachStreamingSynchronousStandbyCouldTakeOver() {
+    assertThat(readiness().possible()).isTrue();
+    assertThat(readiness().obstacles()).isEmpty();
+  }
+
+  /** With "1 of (b c)", either may hold the last commit alone. */
+  @Test
+  void oneOfTwoSynchronousStandbysDoesNotSuffice() {
+    cluster.silent("c", 60_000);
+    assertThat(readiness().possible()).isFalse();
+    assertObstacle("c", Obstacle.AGENT_SILENT);
+  }
+
+  @Test
+  void aStoppedStandbyCountsForNothing() {
+    cluster.sees("c", new ObservedServer.Down(false));
+    assertThat(readiness().possible()).isFalse();
+    assertObstacle("c", Obstacle.SERVER_NOT_RUNNING);
+  }
+
+  @Test
+  void aStandbyWithoutWalsenderDoesNotStream() {
+    cluster.primary(p -> p.noWalsender(cluster.grant("b").applicationName()));
+    assertObstacle("b", Obstacle.NOT_STREAMING);
+  }
+
+  @Test
+  void aStandbyOutsideTheRuleMayLackCommits() {
+    cluster.withNode("d", StandbyBuilder.aStandby().build()).admit("d");
+    cluster.primary(p -> p.walsender(cluster.grant("d").applicationName(), 100));
+    assertThat(readiness().possible()).isTrue();
+    assertObstacle("d", Obstacle.NOT_SYNC_STANDBY);
+  }
+
+  @Test
+  void aStandbyWithLowerSettingsThanThePrimaryReplaysNoMoreWal() {
+    cluster.facts("a", f -> f.maxConnections(200));
+    cluster.facts("b", f -> f.maxConnections(100));
+    cluster.facts("c", f -> f.maxConnections(200));
+    assertObstacle("b", Obstacle.SETTINGS_TOO_LOW);
+  }
+
+  @Test
+  void settingsCanForbidEveryPromotion() {
+    cluster.promotion("b", PromotionPriority.MUST_NOT);
+    assertThat(readiness().possible()).isTrue();
+    assertObstacle("b", Obstacle.PROMOTION_FORBIDDEN);
+    cluster.promotion("c", PromotionPriority.MUST_NOT);
+    assertThat(readiness().possible()).isFalse();
+  }
+
+  @Test
+  void nothingIsSaidWhileThePrimaryIsBeingReplaced() {
+    cluster.begin();
+    assertThat(FailoverReadiness.of(cluster.view())).isEmpty();
+  }
+
+  @Test
+  void aNewPrimaryNeedsAStandbyThatAcknowledges() {
+    cluster.neverAcknowledges("c").pendingRule(1, "b").activate().admit("c");
+    cluster.primary(p -> p.walsender(cluster.grant("c").applicationName(), 100));
+    assertThat(readiness().blocker()).contains(Blocker.TOO_FEW_TO_ACKNOWLEDGE);
+    assertObstacle("c", Obstacle.NEVER_SYNC_STANDBY);
+  }
+
+  @Test
+  void theLastRunningStandbyOfThreeNodesCouldNotCommit() {
+    cluster.pendingRule(1, "b").activate().silent("c", 60_000);
+    assertThat(readiness().blocker()).contains(Blocker.TOO_FEW_TO_ACKNOWLEDGE);
+  }
+
+  @Test
+  void aStandbyThatMustNotBePromotedBlocksOnlyIfItIsReallyAhead() {
+    cluster
+        .promotion("c", PromotionPriority.MUST_NOT)
+        .sees("c", StandbyBuilder.aStandby().at("1:200").build());
+    assertThat(readiness().blocker()).as("its report is only newer").isEmpty();
+    cluster.primary(p -> p.noWalsender(cluster.grant("b").applicationName()));
+    assertThat(readiness().blocker()).contains(Blocker.EXCLUDED_NODE_AHEAD);
+  }
+
+  @Test
+  void nothingIsPromisedWhileThePrimarysAgentIsSilent() {
+    cluster.silent("a", 60_000).given(v -> v.judged(Verdict.AGENT_SILENT));
+    assertThat(readiness().takeover()).isEmpty();
+  }
+
+  @Test
+  void theRankingNamesReplay() {
+    cluster.sees("b", StandbyBuilder.aStandby().at("1:1000000000").replayed(800_000_000).build());
+    cluster.sees("c", StandbyBuilder.aStandby().at("1:1000000000").build());
+    var candidates = FailoverCandidate.conceivable(cluster.view());
+    assertThat(
+            CandidateRanking.of(cluster.state(), candidates, Optional.empty(), Safeguards.ALL)
+                .ranking())
+        .extracting(Ranked::standing)
+        .containsExactly(Ranked.Standing.CHOSEN, Ranked.Standing.MORE_TO_REPLAY);
+  }
+}

@@ -1,0 +1,121 @@
+package dev.primacy.core.preflight;
+
+import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.operation.OperationProblem;
+import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.preflight.SwitchoverPreflight.Check;
+import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.StandbyBuilder;
+import dev.primacy.core.given.Texts;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.observation.ProbeResult.Answer;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+final class SwitchoverPreflightTest {
+
+  private final ClusterBuilder cluster =
+      aCluster().withPrimary("a").withStandby("b").withStandby("c");
+
+  private List<Check> missing(String target) {
+    return SwitchoverPreflight.of(cluster.view(), Texts.node(target)).stream()
+        .filter(f -> !f.passed())
+        .map(SwitchoverPreflight.Finding::check)
+        .toList();
+  }
+
+  @Test
+  void nothingStandsInTheWayOfAWellCluster() {
+    assertThat(missing("b")).isEmpty();
+    assertThat(SwitchoverPreflight.of(cluster.view(), Texts.node("b")))
+        .extracting(SwitchoverPreflight.Finding::check)
+        .containsExactly(Check.values());
+  }
+
+  @Test
+  void somethingElseIsUnderWay() {
+    cluster.begin();
+    assertThat(missing("b")).contains(Check.NOTHING_ELSE_UNDER_WAY);
+  }
+
+  @Test
+  void thePrimaryIsNotWell() {
+    cluster.sees("a", new ObservedServer.Down(false));
+    assertThat(missing("b")).containsExactly(Check.PRIMARY_HEALTHY);
+  }
+
+  @Test
+  void thePrimaryIsNoTargetAndNeitherIsAStranger() {
+    assertThat(missing("a")).containsExactly(Check.TARGET_KNOWN);
+    assertThat(missing("x")).containsExactly(Check.TARGET_KNOWN);
+  }
+
+  @Test
+  void anOperatorForbadeIt() {
+    cluster.promotion("b", PromotionPriority.MUST_NOT);
+    assertThat(missing("b")).containsExactly(Check.TARGET_MAY_BE_PRIMARY);
+    assertThat(missing("c")).isEmpty();
+  }
+
+  @Test
+  void itDoesNotStream() {
+    cluster.primary(p -> p.noWalsender(cluster.grant("b").applicationName()));
+    assertThat(missing("b")).contains(Check.TARGET_STREAMS);
+  }
+
+  @Test
+  void itIsNoStandbyAnyMore() {
+    cluster.sees("b", new ObservedServer.Down(false));
+    assertThat(missing("b")).containsExactly(Check.TARGET_STREAMS);
+  }
+
+  @Test
+  void itIsNotInTheRule() {
+    cluster.withNode("d", StandbyBuilder.aStandby().build()).admit("d");
+    cluster.primary(p -> p.walsender(cluster.grant("d").applicationName(), 100));
+    assertThat(missing("d")).containsExactly(Check.TARGET_IS_SYNC_STANDBY);
+  }
+
+  /** After the switchover, its first commit would wait for a standby that cannot come. */
+  @Test
+  void anotherNodeCannotConnectToIt() {
+    cluster.given(v -> v.asked("b", "a", Answer.ANSWERED).asked("b", "c", Answer.REJECTED));
+    assertThat(missing("b")).isEmpty();
+    cluster.given(v -> v.asked("b", "c", Answer.TIMED_OUT));
+    assertThat(missing("b")).containsExactly(Check.TARGET_REACHED);
+    assertThat(obstacle()).contains(OperationProblem.of(OperationProblem.Kind.TARGET_NOT_REACHED));
+  }
+
+  @Test
+  void itHasTooMuchToReplay() {
+    long behind = 100 + cluster.view().times().caughtUpBytes();
+    cluster.primary(p -> p.at("1:" + Long.toString(behind + 1)));
+    assertThat(missing("b")).containsExactly(Check.TARGET_CAUGHT_UP);
+  }
+
+  /** The log holds a code with its values. Sentences are made where operators read them. */
+  @Test
+  void theLogRecordsTheFirstObstacleWithItsValues() {
+    assertThat(obstacle()).isEmpty();
+    long most = cluster.view().times().caughtUpBytes();
+    cluster.primary(p -> p.at("1:" + (101 + most)));
+    assertThat(obstacle()).contains(OperationProblem.targetIsBehind(1 + most));
+    cluster.sees("a", new ObservedServer.Down(false));
+    Verdict verdict = cluster.view().judgement().verdict();
+    assertThat(obstacle()).contains(OperationProblem.primaryIs(verdict));
+  }
+
+  private Optional<OperationProblem> obstacle() {
+    return SwitchoverPreflight.hindrance(cluster.view(), Texts.node("b"));
+  }
+
+  @Test
+  void theRuleIsBeingChanged() {
+    cluster.pendingRule(1, "b");
+    assertThat(missing("b")).containsExactly(Check.RULE_SETTLED);
+  }
+}

@@ -1,0 +1,31 @@
+package dev.primacy.core.view;
+
+import dev.primacy.core.decision.SwitchoverSteps;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.given.ClusterBuilder;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class PoolerPauseTest {
+  @ParameterizedTest
+  @CsvSource({"an operator, CancelSwitchover", "the shutdown of a, StopPrimary"})
+  void aPoolerThatCannotPauseCancelsAnySwitchoverButThatOfAShutdown(
+      String requestedBy, String next) {
+    ClusterBuilder cluster =
+        ClusterBuilder.aCluster()
+            .withPrimary("a")
+            .withStandby("b")
+            .apply(
+                new ReplicatedCommand.PrepareSwitchover(
+                    new Switchover(new NodeId("a"), new NodeId("b"), requestedBy)));
+    var move = (Operation.PreparingSwitchover) cluster.state().operation();
+    ClusterView view = cluster.given(v -> v.poolers(new PoolerPause(0, move.index()))).view();
+
+    assertThat(SwitchoverSteps.awaitPoolers(view, move)).asString().contains(next);
+  }
+}

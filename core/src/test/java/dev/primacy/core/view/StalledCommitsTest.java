@@ -1,0 +1,142 @@
+package dev.primacy.core.view;
+
+import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.view.StalledCommits.Absence;
+import dev.primacy.core.view.StalledCommits.Missing;
+import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.Texts;
+import dev.primacy.core.given.ViewBuilder;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.time.MonoTime;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+final class StalledCommitsTest {
+
+  private final ClusterBuilder cluster =
+      aCluster().withPrimary("a").withStandby("b").withStandby("c");
+  private Optional<UnacknowledgedWal> wal = Optional.empty();
+
+  // Which WAL position is watched.
+
+  @Test
+  void nothingWaitsWhileOneStandbyHasFlushedEverything() {
+    flushed(200, 100, 200);
+    hear(0);
+    assertThat(wal).isEmpty();
+  }
+
+  @Test
+  void aCommitWaitsFromTheReportThatToldOfItsWal() {
+    flushed(200, 100, 150);
+    hear(0);
+    flushed(300, 100, 199);
+    hear(3_000);
+    assertThat(wal).hasValue(waitingFor(200, 0));
+  }
+
+  /** Under load, a standby never has all WAL that the primary has flushed. */
+  @Test
+  void aStandbyThatKeepsUpLetsNobodyWaitHoweverMuchIsWritten() {
+    for (int i = 1; i <= 20; i++) {
+      flushed(1_000L * i, 0, 1_000L * i - 10);
+      hear(1_000L * i);
+    }
+    assertThat(wal).hasValue(waitingFor(20_000, 20_000));
+  }
+
+  /** PostgreSQL releases no commit for a standby that still fetches older WAL. */
+  @Test
+  void aStandbyThatCatchesUpAcknowledgesNothing() {
+    cluster.primary(p -> p.noWalsender(name("b")).catchingUp(name("c"), 100));
+    hear(0);
+    assertThat(wal).hasValue(waitingFor(100, 0));
+  }
+
+  @Test
+  void nobodyWaitsWhereTheRuleAsksNobody() {
+    ClusterBuilder async = aCluster(Policy.ASYNC).withPrimary("a").withStandby("b");
+    async.primary(p -> p.noWalsender(async.grant("b").applicationName()));
+    assertThat(UnacknowledgedWal.after(Optional.empty(), reign(async), primary(async), at(0)))
+        .isEmpty();
+  }
+
+  // What is reported about a wait.
+
+  @Test
+  void aShortWaitIsNotWorthTelling() {
+    flushed(200, 100, 100);
+    assertThat(told(1_999)).isEmpty();
+    assertThat(told(2_000)).isPresent();
+  }
+
+  @Test
+  void saysWhichStandbysAreMissingAndWhy() {
+    cluster.primary(
+        p -> p.at("1:200").noWalsender(name("b")).walsender(name("c"), 100)); // its disk hangs
+    assertThat(told(4_000))
+        .hasValue(
+            new StalledCommits(
+                Duration.ofSeconds(4),
+                1,
+                List.of(
+                    new Missing(Texts.node("b"), Absence.NOT_CONNECTED),
+                    new Missing(Texts.node("c"), Absence.NOT_FLUSHING)),
+                Optional.empty()));
+  }
+
+  @Test
+  void saysWhenThePolicyLetsCommitsGoOnWithoutStandbys() {
+    ClusterBuilder pair = aCluster().withPrimary("a").withStandby("b");
+    pair.primary(p -> p.noWalsender(pair.grant("b").applicationName()));
+    ClusterView view = pair.given(v -> v.unacknowledged(100, 4_000).shortFor(4_000)).view();
+    assertThat(StalledCommits.of(view).orElseThrow().untilAsyncFallback())
+        .hasValue(Duration.ofSeconds(6));
+  }
+
+  @Test
+  void saysNothingOfAPrimaryThatNobodyHears() {
+    cluster.silent("a", 5_000);
+    assertThat(told(4_000)).isEmpty();
+  }
+
+  private Optional<StalledCommits> told(long millis) {
+    return StalledCommits.of(cluster.given(v -> v.unacknowledged(200, millis)).view());
+  }
+
+  private void flushed(long primary, long b, long c) {
+    cluster.primary(p -> p.at("1:" + primary).walsender(name("b"), b).walsender(name("c"), c));
+  }
+
+  private void hear(long millis) {
+    wal = UnacknowledgedWal.after(wal, reign(cluster), primary(cluster), at(millis));
+  }
+
+  private static UnacknowledgedWal waitingFor(long end, long sinceMillis) {
+    return new UnacknowledgedWal(new Epoch(1), new Lsn(end), at(sinceMillis));
+  }
+
+  private String name(String node) {
+    return cluster.grant(node).applicationName();
+  }
+
+  private static Reign reign(ClusterBuilder of) {
+    return of.state().reign().orElseThrow();
+  }
+
+  private static ObservedServer.Primary primary(ClusterBuilder of) {
+    return of.view().runningPrimary().orElseThrow();
+  }
+
+  private static MonoTime at(long millis) {
+    return ViewBuilder.NOW.plus(Duration.ofMillis(millis));
+  }
+}

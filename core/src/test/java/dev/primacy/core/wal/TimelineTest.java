@@ -1,0 +1,19 @@
+package dev.primacy.core.wal;
+
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.RecoveryGeneration;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class TimelineTest {
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, 1, 1000})
+  void anOrderedTimelineIsKnownAsSuchAlsoAfterRecoveriesOfTheManagers(long recoveries) {
+    long decision = new RecoveryGeneration(recoveries, 7).numberOf(12);
+
+    assertThat(Timeline.of(new Epoch(2), decision).isOrdered()).isTrue();
+  }
+}

@@ -1,0 +1,52 @@
+package dev.primacy.manager.agents;
+
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.tls.CertificateHolder;
+import java.util.OptionalLong;
+
+/**
+ * Writes the messages that tell an agent why a manager rejects it. Each says what is wrong, where,
+ * and what to do.
+ */
+final class AgentRejection {
+
+  private AgentRejection() {}
+
+  static String unknown(AgentStreams.Key key) {
+    return "there is no cluster '%s'; correct agent.cluster, or run: primacy cluster create %s"
+        .formatted(key.cluster(), key.cluster());
+  }
+
+  static String deleted(AgentStreams.Key key) {
+    return ("node %s belongs to a cluster '%s' that was deleted; its data are untouched, and it gets"
+            + " no orders and no failover. To stop this agent: systemctl disable --now"
+            + " primacy-agent. To join a new cluster, give it empty directories"
+            + " (agent.state_dir, agent.postgres.data_dir)")
+        .formatted(key.node(), key.cluster());
+  }
+
+  static String otherCertificate(AgentStreams.Key key, CertificateHolder caller) {
+    return "this is the certificate of %s; node %s of cluster %s needs its own: primacy cert issue"
+        .formatted(caller, key.node(), key.cluster());
+  }
+
+  /**
+   * @param address the address of the other agent's server
+   */
+  static String claimed(AgentStreams.Key key, String address) {
+    return ("node %s of cluster %s is served by another agent, for the server at %s;"
+            + " nothing was changed; give this one another name (agent.node), or stop that one")
+        .formatted(key.node(), key.cluster(), address);
+  }
+
+  static String foreign(AgentStreams.Key key, AgentReport report, OptionalLong wanted) {
+    String found = Long.toUnsignedString(report.facts().systemId().orElse(0));
+    String theirs =
+        wanted.isPresent()
+            ? "that of %s is %s".formatted(key.cluster(), Long.toUnsignedString(wanted.getAsLong()))
+            : "%s has none yet and starts in an empty directory".formatted(key.cluster());
+    return ("the data directory belongs to another cluster: its system identifier is %s, %s;"
+            + " nothing was changed; name an empty directory (agent.postgres.data_dir), or its own cluster (agent.cluster)")
+        .formatted(found, theirs);
+  }
+}

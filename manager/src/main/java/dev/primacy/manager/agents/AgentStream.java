@@ -1,0 +1,221 @@
+package dev.primacy.manager.agents;
+
+import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.ActivityFound;
+import dev.primacy.api.v1.AgentMessage;
+import dev.primacy.api.v1.CertificateStatus;
+import dev.primacy.api.v1.KeptRecord;
+import dev.primacy.api.v1.ManagerMessage;
+import dev.primacy.api.v1.PeerProbed;
+import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.metrics.ManagerMetric;
+import dev.primacy.metrics.Metrics;
+import dev.primacy.wire.ReportMapper;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** One agent's stream to this manager. It stands for its node from the first report on. */
+final class AgentStream implements StreamObserver<AgentMessage> {
+
+  // A stream that is silent for longer does not keep another agent out: its host may be gone.
+  private static final long LIVE_NANOS = 1_200_000_000L;
+
+  private static final long ANSWER_NANOS = 1_000_000_000L;
+
+  // A standby needs the answers only for health checks, which trust each one for 4 s.
+  private static final long FOLLOWER_TO_STANDBY_NANOS = 2_000_000_000L;
+  private static final int READ_AHEAD = 16;
+
+  private final AgentStreams streams;
+  private final ServerCallStreamObserver<ManagerMessage> answers;
+  private final Metrics metrics;
+  // Guarded by answers.
+  private boolean ended;
+  private volatile AgentStreams.@Nullable Key key;
+  private volatile long instance;
+  private volatile boolean born;
+  private volatile long heardAt = System.nanoTime();
+  // When the agent's reports were last confirmed. Only the stream's own thread uses this.
+  private long answeredAt = System.nanoTime() - ANSWER_NANOS;
+  private boolean answeredAsFollower;
+  private long received;
+  private long reportedAt;
+  private volatile String address = "";
+  private volatile Optional<CertificateStatus> certificate = Optional.empty();
+  private volatile Optional<AgentReport> latest = Optional.empty();
+
+  AgentStream(
+      AgentStreams streams, ServerCallStreamObserver<ManagerMessage> answers, Metrics metrics) {
+    this.streams = streams;
+    this.metrics = metrics;
+    this.answers = answers;
+    // With this handler, gRPC ignores messages on a cancelled stream instead of throwing.
+    answers.setOnCancelHandler(this::gone);
+    // Otherwise each message waits for the port's thread. If that thread is busy, the
+    // reports become older and older.
+    answers.disableAutoRequest();
+    answers.request(2 * READ_AHEAD);
+  }
+
+  boolean isLive() {
+    return System.nanoTime() - heardAt < LIVE_NANOS;
+  }
+
+  boolean hasStateFile() {
+    return born;
+  }
+
+  Optional<CertificateStatus> certificate() {
+    return isLive() ? certificate : Optional.empty();
+  }
+
+  long instance() {
+    return instance;
+  }
+
+  /** Returns the last report; empty if the agent has been silent for a while. */
+  Optional<AgentReport> latest() {
+    return isLive() ? latest : Optional.empty();
+  }
+
+  /** Returns the last report, however old it is. */
+  Optional<AgentReport> lastReport() {
+    return latest;
+  }
+
+  /** Returns the address of the node's server, as the agent gave it. */
+  String address() {
+    return address;
+  }
+
+  @Override
+  public void onNext(AgentMessage message) {
+    heardAt = System.nanoTime();
+    if (++received % READ_AHEAD == 0) {
+      answers.request(READ_AHEAD);
+    }
+    switch (message.getKindCase()) {
+      case HELLO -> {
+        var hello = message.getHello();
+        instance = hello.getInstance();
+        address = hello.getSettings().getAddress();
+        streams.greeted(this, hello).ifPresent(named -> key = named);
+      }
+      case REPORT -> report(message.getReport());
+      case ANSWERED -> answered(message.getAnswered());
+      case INSPECTED -> inspected(message.getInspected());
+      case RECORD -> told(message.getRecord());
+      case CERTIFICATE -> certificate = Optional.of(message.getCertificate());
+      case KIND_NOT_SET -> {} // from a newer build
+    }
+  }
+
+  private void report(dev.primacy.api.v1.AgentReport message) {
+    AgentStreams.Key from = key;
+    if (from == null || !message.getNode().equals(from.node().name())) {
+      return;
+    }
+    Optional<AgentReport> report = ReportMapper.read(message);
+    if (report.isPresent()) {
+      born = report.get().memory().born();
+      measureInterval();
+      latest = report;
+      streams.reported(this, from, report.get(), message.getDetails());
+      sayHeard(from, report.get());
+    }
+  }
+
+  private void measureInterval() {
+    if (latest.isPresent() && latest.get().server() instanceof ObservedServer.Primary) {
+      metrics.time(ManagerMetric.PRIMARY_REPORT_INTERVAL, Duration.ofNanos(heardAt - reportedAt));
+    }
+    reportedAt = heardAt;
+  }
+
+  private void sayHeard(AgentStreams.Key from, AgentReport last) {
+    long now = System.nanoTime();
+    boolean seldom = answeredAsFollower && last.server() instanceof ObservedServer.Standby;
+    if (now - answeredAt >= (seldom ? FOLLOWER_TO_STANDBY_NANOS : ANSWER_NANOS)) {
+      LogStatus group = streams.group();
+      streams
+          .confirmation(from, last, group)
+          .ifPresent(heard -> {
+            answeredAt = now;
+            answeredAsFollower = group.role() != LogStatus.Role.LEADER;
+            send(ManagerMessage.newBuilder().setHeard(heard).build());
+          });
+    }
+  }
+
+  private void answered(PeerProbed message) {
+    AgentStreams.Key from = key;
+    if (from != null) {
+      streams.answered(from, message);
+    }
+  }
+
+  private void inspected(ActivityFound message) {
+    AgentStreams.Key from = key;
+    if (from != null) {
+      streams.inspections().answered(from, message);
+    }
+  }
+
+  private void told(KeptRecord record) {
+    AgentStreams.Key from = key;
+    if (from != null) {
+      streams.recordReceived(from, record);
+    }
+  }
+
+  /** Ends the stream with the reason. Later messages of the agent are ignored. */
+  void refuse(Refusal.Reason reason, String message) {
+    key = null;
+    synchronized (answers) {
+      if (!ended) {
+        ended = true;
+        answers.onError(Refusal.of(reason, message).toException());
+      }
+    }
+  }
+
+  /**
+   * Sends a message, or drops it if the agent cannot take it now. Orders are repeated after its
+   * next report.
+   */
+  void send(ManagerMessage message) {
+    synchronized (answers) {
+      if (!ended && answers.isReady()) {
+        answers.onNext(message);
+      }
+    }
+  }
+
+  @Override
+  public void onError(Throwable failure) {
+    gone();
+  }
+
+  @Override
+  public void onCompleted() {
+    gone();
+    synchronized (answers) {
+      if (!ended) {
+        ended = true;
+        answers.onCompleted();
+      }
+    }
+  }
+
+  private void gone() {
+    AgentStreams.Key from = key;
+    if (from != null) {
+      streams.closed(this, from);
+    }
+  }
+}

@@ -1,0 +1,444 @@
+package dev.primacy.manager.agents;
+
+import dev.primacy.manager.rpc.CallerCheck;
+import dev.primacy.manager.config.OtherManagers;
+import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.AgentMessage;
+import dev.primacy.api.v1.AgentServiceGrpc;
+import dev.primacy.api.v1.CertificateStatus;
+import dev.primacy.api.v1.Hello;
+import dev.primacy.api.v1.KeptRecord;
+import dev.primacy.api.v1.ManagerMessage;
+import dev.primacy.api.v1.PeerProbed;
+import dev.primacy.api.v1.ProbePeer;
+import dev.primacy.api.v1.ReportsReceived;
+import dev.primacy.api.v1.RestartServer;
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.TellRecord;
+import dev.primacy.api.v1.Welcome;
+import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.cluster.AllClusters;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.Names;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.id.RecoveryGeneration;
+import dev.primacy.core.control.ControllerInput;
+import dev.primacy.core.decision.AgentAcceptance;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.order.Order;
+import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.order.RecordCopy;
+import dev.primacy.metrics.ManagerMetric;
+import dev.primacy.metrics.Metrics;
+import dev.primacy.tls.CertificateHolder;
+import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.NodeStatusMapper;
+import dev.primacy.wire.OrderMapper;
+import dev.primacy.wire.ValueMapper;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves the agents' streams to this manager, and decides which agents to accept.
+ *
+ * <p>Two live streams of different processes may claim the same node. If both agents have a state
+ * file, a host was copied: the node counts as a duplicate, and neither agent is trusted until one
+ * stream is gone. An agent without a state file is rejected instead, and the other one is not
+ * disturbed.
+ */
+public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
+
+  private static final int FEATURE_LEVEL = 1;
+
+  private static final Logger LOG = LoggerFactory.getLogger(AgentStreams.class);
+
+  /** A node of a cluster. */
+  record Key(ClusterId cluster, NodeId node) implements Comparable<Key> {
+    @Override
+    public int compareTo(Key other) {
+      int byCluster = cluster.compareTo(other.cluster);
+      return byCluster != 0 ? byCluster : node.compareTo(other.node);
+    }
+  }
+
+  /** Takes inputs for the controller of a cluster, on any thread. */
+  public interface Inbox {
+    void post(ClusterId cluster, ControllerInput input);
+  }
+
+  private final ManagerId self;
+  private final Supplier<AllClusters> states;
+  private final Inbox inbox;
+  private final Metrics metrics;
+  private final Supplier<LogStatus> group;
+  private final PendingActivityQueries inspections = new PendingActivityQueries(this::send);
+  private final QuestionsToAgents<RecordCopy> records =
+      new QuestionsToAgents<>(
+          this::send,
+          number ->
+              ManagerMessage.newBuilder()
+                  .setTellRecord(TellRecord.newBuilder().setQuestion(number))
+                  .build());
+  // Guarded by this; the newest stream of a node is the last of its list.
+  private final SortedMap<Key, List<AgentStream>> streams = new TreeMap<>();
+  // Guarded by this. Like the last report, they outlast the stream that brought them.
+  private final Map<ClusterId, Map<NodeId, ServerDetails>> details = new HashMap<>();
+  private final AgentsOfLostClusters lost = new AgentsOfLostClusters();
+
+  /**
+   * @param group this manager's view of its Raft group
+   */
+  public AgentStreams(
+      ManagerId self,
+      Supplier<AllClusters> states,
+      Inbox inbox,
+      Supplier<LogStatus> group,
+      Metrics metrics) {
+    this.metrics = metrics;
+    metrics.expect(ManagerMetric.PRIMARY_REPORT_INTERVAL);
+    this.self = self;
+    this.group = group;
+    this.states = states;
+    this.inbox = inbox;
+  }
+
+  @Override
+  public StreamObserver<AgentMessage> connect(StreamObserver<ManagerMessage> answers) {
+    return new AgentStream(this, (ServerCallStreamObserver<ManagerMessage>) answers, metrics);
+  }
+
+  /**
+   * Sends an order if the node has a stream here. A lost order is repeated after the node's next
+   * report.
+   */
+  public void send(ClusterId cluster, NodeId node, Order order) {
+    send(
+        new Key(cluster, node),
+        ManagerMessage.newBuilder().setOrder(OrderMapper.write(order)).build());
+  }
+
+  private void send(Key node, ManagerMessage message) {
+    AgentStream stream = newest(node);
+    // A frozen agent may have kept its stream while its cluster was deleted and created again.
+    if (stream != null
+        && stream.lastReport().filter(last -> wasDeleted(states.get(), node, last)).isEmpty()) {
+      stream.send(message);
+    }
+  }
+
+  /**
+   * Whether the agent belongs to a deleted cluster. It must get no order of a new cluster with the
+   * same name, because that could replace its data.
+   */
+  private static boolean wasDeleted(AllClusters all, Key key, AgentReport report) {
+    OrderStamp obeyed = report.memory().accepted();
+    return report.memory().born()
+        && all.wasDeleted(key.cluster(), obeyed.generation(), obeyed.epoch(), obeyed.index());
+  }
+
+  /** Returns the nodes of a cluster whose agents have a stream here, even a silent one. */
+  public synchronized SortedSet<NodeId> connected(ClusterId cluster) {
+    SortedSet<NodeId> nodes = new TreeSet<>();
+    streams.keySet().stream()
+        .filter(key -> key.cluster().equals(cluster))
+        .forEach(key -> nodes.add(key.node()));
+    lost.clusters(cluster::equals).values().forEach(nodes::addAll);
+    return nodes;
+  }
+
+  /** Returns the certificates of a cluster's agents. */
+  public synchronized List<CertificateStatus> certificates(ClusterId cluster) {
+    return streams.entrySet().stream()
+        .filter(node -> node.getKey().cluster().equals(cluster))
+        .flatMap(node -> node.getValue().stream())
+        .flatMap(stream -> stream.certificate().stream())
+        .toList();
+  }
+
+  /** Returns this manager's view of its Raft group. */
+  LogStatus group() {
+    return group.get();
+  }
+
+  /** Returns the queries for other activity on the agents' servers. */
+  public PendingActivityQueries inspections() {
+    return inspections;
+  }
+
+  /**
+   * Asks the agent of {@code standby}, if it has a stream here, to try to connect to another node.
+   */
+  public void ask(ClusterId cluster, NodeId standby, NodeId node, Address address) {
+    ProbePeer ask =
+        ProbePeer.newBuilder().setNode(node.name()).setAddress(address.toString()).build();
+    send(new Key(cluster, standby), ManagerMessage.newBuilder().setAsk(ask).build());
+  }
+
+  /** Asks the agent of a standby, if it has a stream here, to end this start of its server. */
+  public void restart(ClusterId cluster, NodeId standby, long incarnation) {
+    RestartServer restart = RestartServer.newBuilder().setIncarnation(incarnation).build();
+    send(new Key(cluster, standby), ManagerMessage.newBuilder().setRestart(restart).build());
+  }
+
+  /** Takes the result of an agent's attempt to connect to another node. */
+  void answered(Key from, PeerProbed answered) {
+    if (Names.isName(answered.getNode())) {
+      NodeId about = new NodeId(answered.getNode());
+      ApiEnums.PROBE_ANSWER
+          .find(answered.getAnswer())
+          .ifPresent(
+              a -> inbox.post(from.cluster(), new ControllerInput.Asked(about, from.node(), a)));
+    }
+  }
+
+  private synchronized @Nullable AgentStream newest(Key key) {
+    List<AgentStream> all = streams.get(key);
+    return all == null || all.isEmpty() ? lost.newest(key) : all.getLast();
+  }
+
+  /**
+   * Asks agents for their copies of the cluster's record. The result is in the order of {@code
+   * nodes}, and empty for an agent that does not answer in time.
+   */
+  public List<Optional<RecordCopy>> records(ClusterId cluster, List<NodeId> nodes) {
+    return records.ask(cluster, nodes);
+  }
+
+  void recordReceived(Key from, KeptRecord record) {
+    records.answered(from, record.getQuestion(), Optional.of(new RecordCopy(record.getRecord())));
+  }
+
+  /**
+   * Returns the clusters that these managers do not know although agents remember orders for them.
+   * Either the record is lost, or this manager has not caught up yet.
+   */
+  public synchronized SortedMap<ClusterId, SortedSet<NodeId>> lost() {
+    return lost.clusters(id -> states.get().find(id).isEmpty());
+  }
+
+  /**
+   * Returns the last reports of a cluster's agents, even if these managers do not know the cluster.
+   * A node that two agents claim is left out.
+   */
+  public synchronized SortedMap<NodeId, AgentReport> heard(ClusterId cluster) {
+    SortedMap<NodeId, AgentReport> heard = lost.heard(cluster);
+    streams.forEach((key, all) -> {
+      if (key.cluster().equals(cluster) && all.size() == 1) {
+        all.getFirst().latest().ifPresent(report -> heard.put(key.node(), report));
+      }
+    });
+    return heard;
+  }
+
+  /**
+   * Answers an agent's greeting, or rejects the agent. Returns the node that the agent serves;
+   * empty if it was rejected.
+   */
+  Optional<Key> greeted(AgentStream stream, Hello hello) {
+    if (!Names.isName(hello.getCluster()) || !Names.isName(hello.getNode())) {
+      stream.refuse(
+          Refusal.Reason.BAD_NAME,
+          "agent.cluster and agent.node must have the form " + Names.GRAMMAR);
+      return Optional.empty();
+    }
+    Key key = new Key(new ClusterId(hello.getCluster()), new NodeId(hello.getNode()));
+    Optional<CertificateHolder> stranger =
+        CallerCheck.caller()
+            .filter(caller -> !caller.name().equals(key.cluster() + "/" + key.node()));
+    if (stranger.isPresent()) {
+      stream.refuse(
+          Refusal.Reason.NOT_ALLOWED, AgentRejection.otherCertificate(key, stranger.get()));
+      return Optional.empty();
+    }
+    stream.send(
+        ManagerMessage.newBuilder()
+            .setWelcome(Welcome.newBuilder().setManager(self.name()).setFeatureLevel(FEATURE_LEVEL))
+            .build());
+    return Optional.of(key);
+  }
+
+  /**
+   * Returns the confirmation for an agent whose reports arrive, with the managers that it has to
+   * know. Empty if this manager cannot know whether the agent's primary was replaced: it knows no
+   * leader, or its group does not decide on the cluster. Such a group may consist of managers that
+   * were removed from another one.
+   */
+  Optional<ReportsReceived> confirmation(Key key, AgentReport report, LogStatus status) {
+    RecoveryGeneration obeyed = report.memory().accepted().generation();
+    if (status.leader().isEmpty()) {
+      return Optional.empty();
+    }
+    return states
+        .get()
+        .find(key.cluster())
+        .filter(state -> !state.generation().isBefore(obeyed))
+        .map(state ->
+            confirmation(status, state.generation())
+                .setStanding(NodeStatusMapper.standing(state, key.node(), primary(state)))
+                .build());
+  }
+
+  private Optional<AgentReport> primary(ClusterState state) {
+    return state
+        .primary()
+        .map(node -> newest(new Key(state.id(), node)))
+        .flatMap(AgentStream::latest);
+  }
+
+  private static ReportsReceived.Builder confirmation(
+      LogStatus status, RecoveryGeneration generation) {
+    ReportsReceived.Builder heard = ReportsReceived.newBuilder();
+    if (status.hasCommittedMembers()) {
+      heard
+          .getManagersBuilder()
+          .addAllManagers(OtherManagers.tell(status))
+          .setIndex(Math.max(0, status.membersIndex()))
+          .setGeneration(ValueMapper.write(generation));
+    }
+    return heard;
+  }
+
+  /** Takes a report, or rejects the agent that sent it. */
+  void reported(AgentStream stream, Key key, AgentReport report, ServerDetails found) {
+    AllClusters all = states.get();
+    Optional<ClusterState> state = all.find(key.cluster());
+    if (wasDeleted(all, key, report)) {
+      closed(stream, key);
+      stream.refuse(Refusal.Reason.UNKNOWN_CLUSTER, AgentRejection.deleted(key));
+    } else if (state.isEmpty()) {
+      reportedOfUnknown(stream, key, report);
+    } else if (accepts(stream, key, report, state.get())) {
+      keep(key, found, state.get());
+      inbox.post(key.cluster(), new ControllerInput.Reported(report));
+    }
+  }
+
+  /** Keeps a node's details, and drops those of removed nodes and deleted clusters. */
+  private synchronized void keep(Key key, ServerDetails found, ClusterState state) {
+    if (!details.containsKey(key.cluster())) {
+      details.keySet().removeIf(cluster -> states.get().find(cluster).isEmpty());
+    }
+    Map<NodeId, ServerDetails> nodes = details.computeIfAbsent(key.cluster(), _ -> new HashMap<>());
+    nodes.keySet().retainAll(state.nodes().ids());
+    nodes.put(key.node(), found);
+  }
+
+  /**
+   * Returns what a cluster's agents last reported only for operators. The controller never sees it.
+   */
+  public synchronized Map<NodeId, ServerDetails> details(ClusterId cluster) {
+    return Map.copyOf(details.getOrDefault(cluster, Map.of()));
+  }
+
+  /**
+   * Keeps the stream if the agent has heard of a primary, because its copy of the record may be
+   * needed. Any other agent has nothing to lose and names the wrong cluster, so it is rejected.
+   */
+  private synchronized void reportedOfUnknown(AgentStream stream, Key key, AgentReport report) {
+    if (report.knowsOfAPrimary()) {
+      lost.add(key, stream);
+    } else {
+      close(stream, key);
+      stream.refuse(Refusal.Reason.UNKNOWN_CLUSTER, AgentRejection.unknown(key));
+    }
+  }
+
+  private synchronized boolean accepts(
+      AgentStream stream, Key key, AgentReport report, ClusterState state) {
+    lost.remove(key, stream);
+    Optional<AgentStream> other = other(stream, key);
+    return switch (AgentAcceptance.of(state, report, other.isPresent())) {
+      case OPEN -> {
+        open(stream, key);
+        yield true;
+      }
+      case CLAIMED -> {
+        close(stream, key);
+        stream.refuse(
+            Refusal.Reason.NODE_CLAIMED_TWICE,
+            AgentRejection.claimed(key, other.map(AgentStream::address).orElse("")));
+        yield false;
+      }
+      case FOREIGN_DATA -> {
+        close(stream, key);
+        stream.refuse(
+            Refusal.Reason.FOREIGN_DATA, AgentRejection.foreign(key, report, state.systemId()));
+        yield false;
+      }
+    };
+  }
+
+  private Optional<AgentStream> other(AgentStream stream, Key key) {
+    return streams.getOrDefault(key, List.of()).stream()
+        .filter(s -> s != stream && s.instance() != stream.instance() && s.isLive())
+        .findFirst();
+  }
+
+  private void open(AgentStream stream, Key key) {
+    List<AgentStream> all = streams.computeIfAbsent(key, _ -> new ArrayList<>());
+    if (all.contains(stream)) {
+      if (all.size() > 1) {
+        post(key, all); // repeated: the control loop may not have known the cluster before
+      }
+      return;
+    }
+    all.removeIf(other -> other.instance() == stream.instance() || !other.isLive());
+    if (stream.hasStateFile()) {
+      all.removeIf(other -> {
+        if (!other.hasStateFile()) {
+          other.refuse(
+              Refusal.Reason.NODE_CLAIMED_TWICE, AgentRejection.claimed(key, stream.address()));
+        }
+        return !other.hasStateFile();
+      });
+    }
+    all.add(stream);
+    tell(key, all);
+  }
+
+  private void close(AgentStream stream, Key key) {
+    List<AgentStream> all = streams.getOrDefault(key, new ArrayList<>());
+    if (all.remove(stream)) {
+      tell(key, all);
+    }
+    if (all.isEmpty()) {
+      streams.remove(key);
+    }
+  }
+
+  synchronized void closed(AgentStream stream, Key key) {
+    lost.remove(key, stream);
+    close(stream, key);
+  }
+
+  private void tell(Key key, List<AgentStream> all) {
+    if (all.size() > 1) {
+      LOG.error(
+          "cluster={} node={} has two agents, so it gets no orders and no failover; stop the copy",
+          key.cluster(),
+          key.node());
+    }
+    post(key, all);
+  }
+
+  private void post(Key key, List<AgentStream> all) {
+    inbox.post(
+        key.cluster(), new ControllerInput.Connection(key.node(), !all.isEmpty(), all.size() > 1));
+  }
+}

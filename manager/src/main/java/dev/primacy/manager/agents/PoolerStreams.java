@@ -1,0 +1,227 @@
+package dev.primacy.manager.agents;
+
+import dev.primacy.manager.control.UnknownClusterRefusal;
+import dev.primacy.manager.config.OtherManagers;
+import dev.primacy.api.v1.PoolerInstruction;
+import dev.primacy.api.v1.PoolerReport;
+import dev.primacy.api.v1.PoolerServiceGrpc;
+import dev.primacy.api.v1.PoolerStatus;
+import dev.primacy.api.v1.PreflightWarning;
+import dev.primacy.api.v1.PreflightWarningKind;
+import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.Names;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.control.ControllerInput;
+import dev.primacy.core.control.TopologyBuilder;
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.view.PoolerPause;
+import dev.primacy.manager.control.ControlLoop.Snapshot;
+import dev.primacy.metrics.GaugeReadings;
+import dev.primacy.metrics.ManagerMetric;
+import dev.primacy.wire.TopologyMapper;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+/**
+ * Tells the adapters of poolers where the primary is and when to pause, and takes their reports.
+ */
+public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase {
+
+  // No switchover waits for an adapter that has been silent for longer.
+  private static final Duration SILENCE = Duration.ofSeconds(5);
+  private static final int LONGEST_REPORT = 4096;
+  private static final int LONGEST_TEXT = 500;
+
+  private final Supplier<SortedMap<ClusterId, Snapshot>> snapshots;
+  private final Supplier<LogStatus> group;
+  private final AgentStreams.Inbox inbox;
+  private final Map<ClusterId, Set<Adapter>> adapters = new ConcurrentHashMap<>();
+
+  public PoolerStreams(
+      Supplier<SortedMap<ClusterId, Snapshot>> snapshots,
+      Supplier<LogStatus> group,
+      AgentStreams.Inbox inbox) {
+    this.snapshots = snapshots;
+    this.group = group;
+    this.inbox = inbox;
+  }
+
+  @Override
+  public StreamObserver<PoolerReport> follow(StreamObserver<PoolerInstruction> answers) {
+    return new Adapter((ServerCallStreamObserver<PoolerInstruction>) answers);
+  }
+
+  /** Passes changes on, from the cluster to its poolers and back. It never blocks. */
+  public void published(Snapshot snapshot) {
+    ClusterId cluster = snapshot.view().state().id();
+    PoolerPause pause = PoolerPause.NO_POOLERS;
+    for (Adapter adapter : live(cluster)) {
+      PoolerReport report = adapter.report;
+      pause = pause.and(new PoolerPause(report.getPausedFor(), report.getFailedFor()));
+      adapter.instruct(snapshot, false);
+    }
+    if (!pause.equals(snapshot.view().poolers())) {
+      inbox.post(cluster, new ControllerInput.PoolersChanged(pause));
+    }
+  }
+
+  /** Returns what a switchover would cost the clients of the poolers. */
+  public List<PreflightWarning> warnings(ClusterId cluster) {
+    List<PreflightWarning> warnings = new ArrayList<>();
+    for (Adapter adapter : live(cluster)) {
+      for (String text : adapter.report.getWarningsList()) {
+        warnings.add(
+            PreflightWarning.newBuilder()
+                .setKind(PreflightWarningKind.PREFLIGHT_WARNING_KIND_POOLER)
+                .setFound(adapter.report.getName() + ": " + text)
+                .build());
+      }
+    }
+    return warnings;
+  }
+
+  /** Returns the poolers whose adapters are connected, ordered by name. */
+  public List<PoolerStatus> status(ClusterId cluster) {
+    return adapters.getOrDefault(cluster, Set.of()).stream()
+        .filter(adapter -> adapter.isLive() && !adapter.ended)
+        .map(adapter -> adapter.report)
+        .sorted(Comparator.comparing(PoolerReport::getName))
+        .map(report ->
+            PoolerStatus.newBuilder()
+                .setName(oneShortLine(report.getName()))
+                .setProblem(oneShortLine(report.getProblem()))
+                .build())
+        .toList();
+  }
+
+  public void tellGauges(GaugeReadings page) {
+    for (ClusterId cluster : snapshots.get().keySet()) {
+      List<PoolerStatus> poolers = status(cluster);
+      long inTrouble = poolers.stream().filter(pooler -> !pooler.getProblem().isEmpty()).count();
+      page.set(ManagerMetric.POOLERS, poolers.size(), cluster.name());
+      page.set(ManagerMetric.POOLERS_IN_TROUBLE, inTrouble, cluster.name());
+    }
+  }
+
+  private static String oneShortLine(String text) {
+    return text.substring(0, Math.min(text.length(), LONGEST_TEXT)).replace('\n', ' ');
+  }
+
+  private List<Adapter> live(ClusterId cluster) {
+    Set<Adapter> all = adapters.get(cluster);
+    if (all == null) {
+      return List.of();
+    }
+    all.removeIf(adapter -> !adapter.isLive()); // its next report adds it again
+    return List.copyOf(all);
+  }
+
+  private static long pauseFor(Snapshot snapshot) {
+    return snapshot.view().state().operation() instanceof Operation.PreparingSwitchover move
+            && snapshot.waiting().equals(Optional.of(NoActionReason.WAITING_FOR_POOLERS))
+        ? move.index()
+        : 0;
+  }
+
+  /** One adapter's stream. */
+  private final class Adapter implements StreamObserver<PoolerReport> {
+
+    private final ServerCallStreamObserver<PoolerInstruction> answers;
+    private volatile PoolerReport report = PoolerReport.getDefaultInstance();
+    private volatile long heardAt;
+
+    // Guarded by this.
+    private PoolerInstruction sent = PoolerInstruction.getDefaultInstance();
+    private volatile boolean ended;
+
+    Adapter(ServerCallStreamObserver<PoolerInstruction> answers) {
+      this.answers = answers;
+      answers.setOnCancelHandler(this::leave);
+    }
+
+    boolean isLive() {
+      return System.nanoTime() - heardAt < SILENCE.toNanos();
+    }
+
+    @Override
+    public synchronized void onNext(PoolerReport next) {
+      if (ended) {
+        return;
+      }
+      String name = next.getCluster();
+      Snapshot snapshot = Names.isName(name) ? snapshots.get().get(new ClusterId(name)) : null;
+      if (snapshot == null) {
+        leave();
+        answers.onError(UnknownClusterRefusal.named(name, snapshots.get().keySet()).toException());
+        return;
+      }
+      report =
+          next.getSerializedSize() <= LONGEST_REPORT
+              ? next
+              : PoolerReport.newBuilder()
+                  .setPausedFor(next.getPausedFor())
+                  .setFailedFor(next.getFailedFor())
+                  .setName(oneShortLine(next.getName()))
+                  .setProblem(oneShortLine(next.getProblem()))
+                  .build();
+      heardAt = System.nanoTime();
+      ClusterId cluster = new ClusterId(name);
+      adapters.computeIfAbsent(cluster, _ -> ConcurrentHashMap.newKeySet()).add(this);
+      instruct(snapshot, true);
+      if (pauseFor(snapshot) != 0) {
+        inbox.post(
+            cluster, new ControllerInput.Tick()); // the clients must not wait for the next one
+      }
+    }
+
+    synchronized void instruct(Snapshot snapshot, boolean evenIfUnchanged) {
+      boolean changed =
+          sent.getTopology().getRevision() != snapshot.view().state().revision()
+              || sent.getPauseFor() != pauseFor(snapshot);
+      if (ended || !(changed || evenIfUnchanged) || !answers.isReady()) {
+        return;
+      }
+      LogStatus status = group.get();
+      if (status.leader().isPresent() && !snapshot.view().isSuperseded()) {
+        sent =
+            PoolerInstruction.newBuilder()
+                .setTopology(
+                    TopologyMapper.of(TopologyBuilder.of(snapshot.view())).toBuilder().clearNodes())
+                .setPauseFor(pauseFor(snapshot))
+                .addAllManagers(
+                    status.hasCommittedMembers() ? OtherManagers.addresses(status) : List.of())
+                .build();
+        answers.onNext(sent);
+      }
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      leave();
+    }
+
+    @Override
+    public synchronized void onCompleted() {
+      if (!ended) {
+        leave();
+        answers.onCompleted();
+      }
+    }
+
+    /** Its last report still counts for a while, because a broken stream is no consent. */
+    private synchronized void leave() {
+      ended = true;
+    }
+  }
+}

@@ -1,0 +1,52 @@
+package dev.primacy.manager.config;
+
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.tls.TlsFiles;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The {@code manager} section of a host's configuration: the identity of this manager, and the
+ * addresses of all managers.
+ *
+ * @param dataDir this manager's own directory, with its Raft log and the identity under which it
+ *     may vote
+ * @param peers all managers of the group, including this one
+ * @param tls this manager's certificate; without it, no connection is secured
+ */
+public record ManagerSettings(
+    ManagerId id, Path dataDir, List<Peer> peers, Optional<TlsFiles> tls) {
+
+  /**
+   * One manager of the group. It listens on these addresses, and all others connect to them.
+   *
+   * @param api gRPC for agents, clients and operators
+   * @param raft Raft among the managers
+   * @param http health and metrics
+   */
+  public record Peer(ManagerId id, Address api, Address raft, Address http) {}
+
+  public ManagerSettings {
+    peers = List.copyOf(peers);
+    if (peers.stream().noneMatch(peer -> peer.id().equals(id))) {
+      throw new IllegalArgumentException("manager " + id + " is not listed in manager.peers");
+    }
+  }
+
+  /** This manager's own entry among the peers. */
+  public Peer self() {
+    return peers.stream().filter(peer -> peer.id().equals(id)).findFirst().orElseThrow();
+  }
+
+  /**
+   * Whether other hosts can connect to this manager without TLS. Anybody on the network can then
+   * read its traffic and send it requests.
+   */
+  public boolean isExposed() {
+    Peer self = self();
+    return tls.isEmpty()
+        && !(self.api().isLoopback() && self.raft().isLoopback() && self.http().isLoopback());
+  }
+}

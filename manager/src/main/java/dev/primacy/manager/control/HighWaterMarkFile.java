@@ -1,0 +1,114 @@
+package dev.primacy.manager.control;
+
+import dev.primacy.api.v1.HighWaterMark;
+import dev.primacy.api.v1.HighWaterMarks;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.observation.NodeHighWaterMark;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.wire.ReportMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The file in which a manager saves how far each node has come.
+ *
+ * <p>If all hosts lose power, and one returns with an older copy of its disk, nothing on that host
+ * shows it. With this file the managers still notice.
+ *
+ * <p>A missing, damaged or outdated file only means that fewer such copies are noticed. So the
+ * manager works without it.
+ */
+public final class HighWaterMarkFile implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(HighWaterMarkFile.class);
+
+  private static final long EVERY_SECONDS = 10;
+
+  private final Path file;
+  private final String group;
+  private final ScheduledExecutorService clock =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().name("high-water-marks").daemon().factory());
+  private HighWaterMarks saved = HighWaterMarks.getDefaultInstance();
+  private boolean failing;
+
+  /**
+   * @param directory the manager's own directory
+   * @param group the Raft group to which the manager belongs
+   */
+  public HighWaterMarkFile(Path directory, String group) {
+    file = directory.resolve("nodes");
+    this.group = group;
+  }
+
+  /** Returns what was saved last; nothing if the file is missing, damaged or of another group. */
+  public SortedMap<ClusterId, SortedMap<NodeId, NodeHighWaterMark>> load() {
+    SortedMap<ClusterId, SortedMap<NodeId, NodeHighWaterMark>> marks = new TreeMap<>();
+    try {
+      HighWaterMarks found = HighWaterMarks.parseFrom(Files.readAllBytes(file));
+      if (!found.getGroup().equals(group)) {
+        return Collections.emptySortedMap();
+      }
+      for (HighWaterMark each : found.getNodesList()) {
+        marks
+            .computeIfAbsent(new ClusterId(each.getCluster()), _ -> new TreeMap<>())
+            .put(new NodeId(each.getNode()), ReportMapper.read(each));
+      }
+      return marks;
+    } catch (NoSuchFileException e) {
+      return Collections.emptySortedMap();
+    } catch (IOException | IllegalArgumentException e) {
+      LOG.warn("{} is damaged and will be replaced: {}", file, e.toString());
+      return Collections.emptySortedMap();
+    }
+  }
+
+  /** Saves the newest values from now on, every 10 s if they have changed. */
+  public void keep(Supplier<SortedMap<ClusterId, ControlLoop.Snapshot>> snapshots) {
+    var _ =
+        clock.scheduleWithFixedDelay(
+            () -> save(snapshots.get()), EVERY_SECONDS, EVERY_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /** Saves the values if they have changed. */
+  void save(SortedMap<ClusterId, ControlLoop.Snapshot> snapshots) {
+    HighWaterMarks.Builder marks = HighWaterMarks.newBuilder().setGroup(group);
+    snapshots.forEach((cluster, snapshot) ->
+        snapshot
+            .view()
+            .highWaterMarks()
+            .forEach((node, mark) -> marks.addNodes(ReportMapper.write(cluster, node, mark))));
+    HighWaterMarks next = marks.build();
+    if (next.equals(saved)) {
+      return;
+    }
+    try {
+      DurableFiles.write(file, next.toByteArray());
+      saved = next;
+      failing = false;
+    } catch (IOException e) {
+      if (!failing) {
+        LOG.warn(
+            "cannot save how far each node has come, and continue without it: {}", e.toString());
+      }
+      failing = true;
+    }
+  }
+
+  @Override
+  public void close() {
+    clock.shutdownNow();
+  }
+}

@@ -1,0 +1,144 @@
+package dev.primacy.manager.control;
+
+import dev.primacy.consensus.GroupChangeResult;
+import dev.primacy.consensus.LogStatus;
+import dev.primacy.consensus.LogStatus.Role;
+import dev.primacy.consensus.ReplicatedLog;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.decision.LeaderPlacement;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.manager.control.ControlLoop.Snapshot;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Moves the Raft leadership away from hosts that run a primary.
+ *
+ * <p>While this manager leads, it asks {@link LeaderPlacement} every few seconds. If a transfer
+ * fails, a later check repeats it.
+ */
+public final class LeadershipMover implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LeadershipMover.class);
+
+  private static final long EVERY_SECONDS = 5;
+
+  /** A follower that has been silent for longer may itself be failing. */
+  private static final long SILENT_MILLIS = 1_000;
+
+  private final ManagerId self;
+  private final ReplicatedLog<?, ?, ?> log;
+  private final Supplier<SortedMap<ClusterId, Snapshot>> snapshots;
+  private final Supplier<MonoTime> now;
+  private final ScheduledExecutorService clock =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().name("lead-placement").daemon().factory());
+
+  // Only the clock's thread uses these.
+  private long term = -1;
+  private MonoTime since;
+
+  public LeadershipMover(
+      ManagerId self,
+      ReplicatedLog<?, ?, ?> log,
+      Supplier<SortedMap<ClusterId, Snapshot>> snapshots,
+      Supplier<MonoTime> now) {
+    this.self = self;
+    this.log = log;
+    this.snapshots = snapshots;
+    this.now = now;
+    since = now.get();
+  }
+
+  /**
+   * Starts the regular checks.
+   *
+   * @param fatal ends the process, with the reason
+   */
+  public void start(Consumer<String> fatal) {
+    var _ =
+        clock.scheduleWithFixedDelay(
+            () -> tick(fatal), EVERY_SECONDS, EVERY_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private void tick(Consumer<String> fatal) {
+    try {
+      ask();
+    } catch (RuntimeException e) {
+      fatal.accept("a bug in the placement of the Raft leader: " + e);
+      throw e;
+    }
+  }
+
+  /** Checks once, and transfers the leadership if another manager should lead. */
+  void ask() {
+    LogStatus status = log.status();
+    if (status.role() != Role.LEADER) {
+      return;
+    }
+    if (status.term() != term) {
+      term = status.term();
+      since = now.get();
+    }
+    List<ClusterView> views = snapshots.get().values().stream().map(Snapshot::view).toList();
+    new LeaderPlacement(self, since, hosts(status), able(status))
+        .move(views, now.get())
+        .ifPresent(to -> {
+          since = now.get();
+          LOG.info(
+              "the Raft leadership moves to {}, because a primary runs on the host of {}",
+              to,
+              self);
+          var _ = log.handOver(to).thenAccept(handover -> say(to, handover));
+        });
+  }
+
+  private static SortedMap<ManagerId, String> hosts(LogStatus status) {
+    SortedMap<ManagerId, String> hosts = new TreeMap<>();
+    for (LogStatus.Member member : status.members()) {
+      Address.parse(member.address()).ifPresent(a -> hosts.put(member.id(), a.host()));
+    }
+    return hosts;
+  }
+
+  /**
+   * Returns the managers that the leader hears from. The log itself checks whether theirs are
+   * recent enough.
+   */
+  private static SortedSet<ManagerId> able(LogStatus status) {
+    SortedSet<ManagerId> able = new TreeSet<>();
+    status.members().stream()
+        .filter(m -> m.silentMillis().orElse(Long.MAX_VALUE) < SILENT_MILLIS)
+        .forEach(m -> able.add(m.id()));
+    return able;
+  }
+
+  private static void say(ManagerId to, GroupChangeResult handover) {
+    switch (handover) {
+      case GroupChangeResult.Done() -> LOG.info("{} is the Raft leader now", to);
+      case GroupChangeResult.Failed(String reason) ->
+          LOG.info(
+              "the Raft leadership did not move to {}, or not in time: {}; it is tried again later",
+              to,
+              reason);
+    }
+  }
+
+  @Override
+  public void close() {
+    clock.shutdownNow();
+  }
+}

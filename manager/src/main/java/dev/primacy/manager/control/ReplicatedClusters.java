@@ -1,0 +1,175 @@
+package dev.primacy.manager.control;
+
+import dev.primacy.api.Refusal;
+import dev.primacy.api.Refusal.Reason;
+import dev.primacy.api.v1.PingResponse;
+import dev.primacy.consensus.ReplicatedLog;
+import dev.primacy.consensus.SubmissionResult;
+import dev.primacy.consensus.SubmissionResult.Applied;
+import dev.primacy.consensus.codec.ClusterStateMachine;
+import dev.primacy.core.cluster.AllClusters;
+import dev.primacy.core.cluster.AllClusters.Outcome;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Entry;
+import dev.primacy.core.cluster.Entry.Change;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.Names;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.control.ControlLoop.Snapshot;
+import dev.primacy.os.WallClock;
+import io.grpc.StatusRuntimeException;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+
+/**
+ * Lets the handlers of requests read clusters, and change them through the log. Each method throws
+ * a {@link Refusal} for the operator if it cannot do that, or if the outcome is unknown.
+ */
+public final class ReplicatedClusters {
+
+  private static final long COMMIT_SECONDS = 5;
+
+  /**
+   * Thrown if a change had no effect, because the cluster has changed since the handler read it.
+   * The handler is then run again.
+   */
+  public static final class ChangedMeanwhileException extends RuntimeException {}
+
+  private final ReplicatedLog<Entry, AllClusters, Outcome> log;
+  private final Supplier<SortedMap<ClusterId, Snapshot>> snapshots;
+  private final Supplier<SortedMap<ManagerId, Optional<PingResponse>>> ping;
+
+  /**
+   * @param ping asks the other managers for their status
+   */
+  public ReplicatedClusters(
+      ReplicatedLog<Entry, AllClusters, Outcome> log,
+      Supplier<SortedMap<ClusterId, Snapshot>> snapshots,
+      Supplier<SortedMap<ManagerId, Optional<PingResponse>>> ping) {
+    this.log = log;
+    this.snapshots = snapshots;
+    this.ping = ping;
+  }
+
+  /** Returns the newest state of each cluster, with what this manager has observed. */
+  public SortedMap<ClusterId, Snapshot> snapshots() {
+    return snapshots.get();
+  }
+
+  public Snapshot snapshot(String cluster) {
+    Snapshot snapshot = Names.isName(cluster) ? snapshots().get(new ClusterId(cluster)) : null;
+    if (snapshot == null) {
+      throw UnknownClusterRefusal.named(cluster, snapshots().keySet()).toException();
+    }
+    return snapshot;
+  }
+
+  public ClusterView view(String cluster) {
+    return snapshot(cluster).view();
+  }
+
+  /** Returns the confirmed primary. */
+  public static NodeId primary(ClusterState state) {
+    return state
+        .confirmed()
+        .map(Reign::primary)
+        .orElseThrow(() ->
+            Refusal.of(
+                    Reason.STALE,
+                    state.id()
+                        + " has no primary yet that could be replaced; see why: primacy status")
+                .toException());
+  }
+
+  public static NodeId node(ClusterState state, String name) {
+    return Optional.of(name)
+        .filter(Names::isName)
+        .map(NodeId::new)
+        .filter(id -> state.nodes().find(id).isPresent())
+        .orElseThrow(() ->
+            Refusal.of(
+                    Reason.UNKNOWN_NODE,
+                    "no node '%s' in %s; known: %s"
+                        .formatted(name, state.id(), state.nodes().ids()))
+                .toException());
+  }
+
+  /**
+   * Applies a command to the cluster, and returns its new revision. That is also the number of the
+   * operation, if the command begins one.
+   *
+   * @throws ChangedMeanwhileException if the cluster is no longer in the state {@code seen}
+   */
+  public long change(ClusterState seen, ReplicatedCommand command) {
+    Applied<Outcome> applied = commit(new Change.InCluster(seen.id(), seen.revision(), command));
+    if (applied.result() != Outcome.DONE) {
+      throw new ChangedMeanwhileException();
+    }
+    return seen.generation().numberOf(applied.index());
+  }
+
+  /** Writes a change to the log, and waits until it is applied. */
+  public Applied<Outcome> commit(Change change) {
+    Entry entry = new Entry(change, WallClock.millis());
+    // A manager stops at an entry that it does not know, so new kinds wait until all are upgraded.
+    if (new ClusterStateMachine().levelOf(entry) > log.state().featureLevel()) {
+      ping.get().forEach(ReplicatedClusters::requireUpgraded);
+      append(new Entry(new Change.RaiseFeatureLevel(AllClusters.NEWEST_LEVEL), entry.atMillis()));
+    }
+    return append(entry);
+  }
+
+  static void requireUpgraded(ManagerId manager, Optional<PingResponse> answer) {
+    if (answer.filter(a -> a.getFeatureLevel() >= AllClusters.NEWEST_LEVEL).isEmpty()) {
+      throw Refusal.of(
+              Reason.NOT_READY,
+              "nothing was changed: first start %s with this version of Primacy".formatted(manager))
+          .toException();
+    }
+  }
+
+  private Applied<Outcome> append(Entry entry) {
+    return switch (submit(entry)) {
+      case Applied<Outcome> applied -> applied;
+      case SubmissionResult.NotLeading<Outcome>(var leader) -> throw notLeading(leader);
+      case SubmissionResult.Refused<Outcome>(var reason) ->
+          throw Refusal.of(Reason.OVERLOADED, "nothing was changed: " + reason).toException();
+      case SubmissionResult.Unknown<Outcome>(var reason) ->
+          throw Refusal.of(
+                  Reason.OUTCOME_UNKNOWN,
+                  reason + "; it may still take effect: check primacy status before you repeat it")
+              .toException();
+    };
+  }
+
+  private SubmissionResult<Outcome> submit(Entry entry) {
+    try {
+      return log.submit(entry).toCompletableFuture().get(COMMIT_SECONDS, TimeUnit.SECONDS);
+    } catch (TimeoutException | ExecutionException e) {
+      return new SubmissionResult.Unknown<>("the Raft log did not answer: " + e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return new SubmissionResult.Unknown<>("interrupted");
+    }
+  }
+
+  public static StatusRuntimeException notLeading(Optional<ManagerId> leader) {
+    return leader
+        .map(l ->
+            Refusal.of(Reason.NOT_LEADER, l + " is the leader: send the request there")
+                .with("leader", l.name()))
+        .orElse(
+            Refusal.of(
+                Reason.NO_LEADER,
+                "no manager leads now, so nothing was ordered; try again in a second"))
+        .toException();
+  }
+}

@@ -1,0 +1,123 @@
+package dev.primacy.manager.group;
+
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.manager.peers.JoinedGroup;
+import dev.primacy.consensus.Member;
+import dev.primacy.consensus.storage.RaftDirectory;
+import dev.primacy.consensus.storage.RaftDirectory.Opening;
+import dev.primacy.consensus.ratis.RatisLog;
+import dev.primacy.consensus.codec.ClusterStateMachine;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Brings this manager into its Raft group: as the member that it was, as a founder of a new group,
+ * or as the replacement of a member that has lost its directory.
+ */
+public final class GroupJoiner {
+
+  private final ManagerSettings settings;
+  private final PeerManagers peers;
+  private final Runnable onTurn;
+
+  private GroupJoiner(ManagerSettings settings, PeerManagers peers, Runnable onTurn) {
+    this.settings = settings;
+    this.peers = peers;
+    this.onTurn = onTurn;
+  }
+
+  /**
+   * Returns once this manager takes part in a group, which may need an operator.
+   *
+   * @param onTurn called several times a second while it waits
+   * @throws IOException if a port or the directory cannot be used, with the reason and the fix
+   */
+  public static JoinedGroup await(ManagerSettings settings, PeerManagers peers, Runnable onTurn)
+      throws IOException {
+    return new GroupJoiner(settings, peers, onTurn).await();
+  }
+
+  private JoinedGroup await() throws IOException {
+    Files.createDirectories(settings.dataDir());
+    if (RaftDirectory.isToBeLeft(settings.dataDir())) {
+      var _ = RaftDirectory.setAside(settings.dataDir());
+    }
+    if (RaftDirectory.isUnused(settings.dataDir())) {
+      return withoutGroup(Optional.empty()).await();
+    }
+    String address = settings.self().raft().toString();
+    return switch (RaftDirectory.recover(settings.dataDir(), settings.id(), address)) {
+      case Opening.Ready(RaftDirectory directory) -> resume(directory);
+      case Opening.Lost(String reason) -> withoutGroup(Optional.of(reason)).await();
+      case Opening.Refused(String reason, String fix) -> throw new IOException(reason + "; " + fix);
+    };
+  }
+
+  private ManagerWithoutGroup withoutGroup(Optional<String> unusable) {
+    return new ManagerWithoutGroup(settings, peers, unusable, onTurn);
+  }
+
+  private JoinedGroup resume(RaftDirectory directory) throws IOException {
+    Optional<String> outdated = moved(directory.self());
+    if (outdated.isPresent()) {
+      directory.close();
+      return withoutGroup(outdated).await();
+    }
+    JoinedGroup member = open(settings, directory, List.of());
+    // The log may know members that the configuration does not list.
+    peers.follow(member);
+    outdated = StaleMembership.reason(member.self(), member.group(), peers.ping());
+    if (outdated.isPresent()) {
+      member.log().close();
+      return withoutGroup(outdated).await();
+    }
+    // A manager that was stopped while it was being added may not be a member yet.
+    return member.log().status().counts(member.self().id(), member.self().incarnation())
+        ? member
+        : withoutGroup(Optional.empty()).await(member);
+  }
+
+  /** The group's members and agents would look for this manager at its old address. */
+  private Optional<String> moved(Member self) {
+    String api = settings.self().api().toString();
+    return self.api().isEmpty() || self.api().equals(api)
+        ? Optional.empty()
+        : Optional.of(
+            "the group expects %s at %s, not at %s (you can also restore the old address)"
+                .formatted(self.id(), self.api(), api));
+  }
+
+  static JoinedGroup found(ManagerSettings settings, List<Long> founders) throws IOException {
+    List<Member> members =
+        settings.peers().stream()
+            .map(p -> Member.first(p.id(), p.raft().toString(), p.api().toString()))
+            .toList();
+    // All founders know the first manager's process instance, and no other group was formed with
+    // it.
+    long founding = founders.getFirst();
+    return open(
+        settings,
+        require(RaftDirectory.bootstrap(settings.dataDir(), settings.id(), members, founding)),
+        founders);
+  }
+
+  static JoinedGroup open(ManagerSettings settings, RaftDirectory directory, List<Long> founders)
+      throws IOException {
+    return new JoinedGroup(
+        RatisLog.open(directory, new ClusterStateMachine(), settings.tls()),
+        directory.self(),
+        directory.groupId(),
+        founders);
+  }
+
+  static RaftDirectory require(Opening opening) throws IOException {
+    return switch (opening) {
+      case Opening.Ready(RaftDirectory directory) -> directory;
+      case Opening.Lost(String reason) -> throw new IOException(reason);
+      case Opening.Refused(String reason, String fix) -> throw new IOException(reason + "; " + fix);
+    };
+  }
+}

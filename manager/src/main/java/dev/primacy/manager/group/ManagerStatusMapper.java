@@ -1,0 +1,92 @@
+package dev.primacy.manager.group;
+
+import dev.primacy.manager.config.BuildVersion;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.api.ConnectionSecurity;
+import dev.primacy.api.v1.ManagerRole;
+import dev.primacy.api.v1.ManagerStatus;
+import dev.primacy.api.v1.PingResponse;
+import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ManagerId;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/** Converts the state of all managers to the API messages for operators. */
+public final class ManagerStatusMapper {
+
+  private ManagerStatusMapper() {}
+
+  /** Returns the managers and their certificates, as a member of the Raft group sees them. */
+  public static StatusResponse.Builder of(ManagerSettings settings, LogStatus log, PeerManagers peers) {
+    SortedMap<ManagerId, Optional<PingResponse>> answers = peers.ping();
+    StatusResponse.Builder status = StatusResponse.newBuilder();
+    settings.tls().map(ConnectionSecurity::status).ifPresent(status::addCertificates);
+    answers.values().stream()
+        .flatMap(Optional::stream)
+        .filter(PingResponse::hasCertificate)
+        .forEach(answer -> status.addCertificates(answer.getCertificate()));
+    return status.addAllManagers(
+        all(
+            settings,
+            peers,
+            answers,
+            self ->
+                self.setRole(role(log.role() == LogStatus.Role.LEADER))
+                    .setApplied(log.applied())
+                    .build()));
+  }
+
+  /**
+   * Returns the managers as seen by one that does not take part in a group.
+   *
+   * @param why the reason that it does not take part
+   */
+  static List<ManagerStatus> ofWaiting(ManagerSettings settings, String why, PeerManagers peers) {
+    return all(
+        settings,
+        peers,
+        peers.ping(),
+        self -> self.setRole(ManagerRole.MANAGER_ROLE_WAITING).setWaits(why).build());
+  }
+
+  private static List<ManagerStatus> all(
+      ManagerSettings settings,
+      PeerManagers peers,
+      SortedMap<ManagerId, Optional<PingResponse>> answers,
+      Function<ManagerStatus.Builder, ManagerStatus> self) {
+    SortedMap<ManagerId, ManagerStatus> all = new TreeMap<>();
+    answers.forEach((id, answer) -> all.put(id, other(base(id, peers.others().find(id)), answer)));
+    all.put(
+        settings.id(),
+        self.apply(
+            base(settings.id(), Optional.of(settings.self().api())).setVersion(BuildVersion.TEXT)));
+    return List.copyOf(all.values());
+  }
+
+  private static ManagerStatus other(ManagerStatus.Builder base, Optional<PingResponse> answer) {
+    return answer
+        .map(a -> {
+          ManagerStatus.Builder status = base.setVersion(a.getVersion());
+          return a.getWaits().isEmpty()
+              ? status.setRole(role(a.getLeading())).setApplied(a.getApplied()).build()
+              : status.setRole(ManagerRole.MANAGER_ROLE_WAITING).setWaits(a.getWaits()).build();
+        })
+        .orElseGet(() -> base.setRole(ManagerRole.MANAGER_ROLE_UNREACHABLE).build());
+  }
+
+  private static ManagerStatus.Builder base(ManagerId id, Optional<Address> address) {
+    return ManagerStatus.newBuilder()
+        .setId(id.name())
+        .setAddress(address.map(Address::toString).orElse(""));
+  }
+
+  private static ManagerRole role(boolean leads) {
+    return leads ? ManagerRole.MANAGER_ROLE_LEADER : ManagerRole.MANAGER_ROLE_FOLLOWER;
+  }
+}

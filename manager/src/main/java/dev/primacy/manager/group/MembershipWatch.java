@@ -1,0 +1,58 @@
+package dev.primacy.manager.group;
+
+import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.manager.peers.JoinedGroup;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Follows the members of the Raft group, stays connected to them, and detects that this manager is
+ * no longer one of them. The other managers may have been down when it started. So it asks them
+ * again every second while it knows no leader.
+ */
+public final class MembershipWatch implements AutoCloseable {
+
+  private static final long EVERY_SECONDS = 1;
+
+  private final JoinedGroup membership;
+  private final PeerManagers peers;
+  private final Consumer<String> outdated;
+  private final ScheduledExecutorService clock =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().name("membership").daemon().factory());
+
+  /**
+   * @param outdated receives the reason when this manager is no longer a member
+   */
+  public MembershipWatch(JoinedGroup membership, PeerManagers peers, Consumer<String> outdated) {
+    this.membership = membership;
+    this.peers = peers;
+    this.outdated = outdated;
+  }
+
+  public void start() {
+    var _ =
+        clock.scheduleWithFixedDelay(this::look, EVERY_SECONDS, EVERY_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private void look() {
+    peers.follow(membership);
+    peers.keepConnected();
+    if (membership.log().status().leader().isEmpty()) {
+      outdated().ifPresent(outdated);
+    }
+  }
+
+  /** Returns why this manager is no longer a member, as most other managers say. */
+  public Optional<String> outdated() {
+    return StaleMembership.reason(membership.self(), membership.group(), peers.ping());
+  }
+
+  @Override
+  public void close() {
+    clock.shutdownNow();
+  }
+}

@@ -1,0 +1,135 @@
+package dev.primacy.manager.group;
+
+import dev.primacy.manager.peers.JoinedGroup;
+import dev.primacy.manager.rpc.RequestRouter;
+import dev.primacy.manager.config.BuildVersion;
+import dev.primacy.manager.agents.AgentStreams;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.config.OtherManagers;
+import dev.primacy.api.ConnectionSecurity;
+import dev.primacy.api.v1.ForwardRequest;
+import dev.primacy.api.v1.ForwardResponse;
+import dev.primacy.api.v1.LeaveRequest;
+import dev.primacy.api.v1.LeaveResponse;
+import dev.primacy.api.v1.ManagerServiceGrpc;
+import dev.primacy.api.v1.PingRequest;
+import dev.primacy.api.v1.PingResponse;
+import dev.primacy.api.v1.ShareProbesRequest;
+import dev.primacy.api.v1.ShareProbesResponse;
+import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.cluster.AllClusters;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.Names;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.control.ControllerInput;
+import dev.primacy.core.observation.ProbeResult;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.tls.TlsFiles;
+import dev.primacy.wire.ApiEnums;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Serves the calls of the other managers. */
+public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase {
+
+  private final ManagerId self;
+  private final Optional<TlsFiles> tls;
+  private final List<String> configured;
+  private final JoinedGroup membership;
+  private final Supplier<LogStatus> status;
+  private final AgentStreams.Inbox inbox;
+  private final RequestRouter router;
+  private final Runnable leaveGroup;
+
+  public PeerService(
+      ManagerSettings settings,
+      JoinedGroup membership,
+      Supplier<LogStatus> status,
+      AgentStreams.Inbox inbox,
+      RequestRouter router,
+      Runnable leaveGroup) {
+    this.self = settings.id();
+    this.tls = settings.tls();
+    this.configured = settings.peers().stream().map(peer -> peer.id().name()).toList();
+    this.membership = membership;
+    this.status = status;
+    this.inbox = inbox;
+    this.router = router;
+    this.leaveGroup = leaveGroup;
+  }
+
+  @Override
+  public void ping(PingRequest request, StreamObserver<PingResponse> answer) {
+    LogStatus log = status.get();
+    PingResponse.Builder response =
+        PingResponse.newBuilder()
+            .setManager(self.name())
+            .setLeading(log.role() == LogStatus.Role.LEADER)
+            .setApplied(log.applied())
+            .setVersion(BuildVersion.TEXT)
+            .setFeatureLevel(AllClusters.NEWEST_LEVEL)
+            .setGroup(membership.group().toString())
+            .addAllFounders(membership.founders())
+            .addAllFounding(configured);
+    if (log.hasCommittedMembers()) {
+      log.members().forEach(m -> response.addMembers(m.id() + "." + m.incarnation()));
+    }
+    tls.map(ConnectionSecurity::status).ifPresent(response::setCertificate);
+    response.addAllAddresses(OtherManagers.tell(log));
+    log.leader().map(ManagerId::name).ifPresent(response::setLeader);
+    answer.onNext(response.build());
+    answer.onCompleted();
+  }
+
+  @Override
+  public void forward(ForwardRequest request, StreamObserver<ForwardResponse> answer) {
+    RequestRouter.answer(answer, () -> router.forwarded(request));
+  }
+
+  @Override
+  public void leave(LeaveRequest request, StreamObserver<LeaveResponse> answer) {
+    RequestRouter.answer(
+        answer,
+        () -> {
+          leaveGroup.run();
+          return LeaveResponse.getDefaultInstance();
+        });
+  }
+
+  @Override
+  public StreamObserver<ShareProbesRequest> shareProbes(
+      StreamObserver<ShareProbesResponse> answer) {
+    return new StreamObserver<>() {
+      @Override
+      public void onNext(ShareProbesRequest shared) {
+        if (Names.isName(shared.getObserver())) {
+          ManagerId observer = new ManagerId(shared.getObserver());
+          shared.getProbesList().forEach(probe -> take(observer, probe));
+        }
+      }
+
+      @Override
+      public void onError(Throwable failure) {}
+
+      @Override
+      public void onCompleted() {
+        answer.onNext(ShareProbesResponse.getDefaultInstance());
+        answer.onCompleted();
+      }
+    };
+  }
+
+  private void take(ManagerId observer, dev.primacy.api.v1.Probe shared) {
+    Optional<ProbeResult.Answer> answer = ApiEnums.PROBE_ANSWER.find(shared.getAnswer());
+    if (answer.isPresent() && Names.isName(shared.getCluster()) && Names.isName(shared.getNode())) {
+      MonoTime at = new MonoTime(System.nanoTime()).minusMillis(shared.getAgeMillis());
+      inbox.post(
+          new ClusterId(shared.getCluster()),
+          new ControllerInput.Probed(
+              new NodeId(shared.getNode()), new ProbeResult(observer, answer.get(), at)));
+    }
+  }
+}

@@ -1,0 +1,133 @@
+package dev.primacy.manager.metrics;
+
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_BEGUN_EPOCH;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_COMMIT_WAIT;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_DEGRADED;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_EPOCH;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_EXPECTED_WRITE_GAP;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_FAILOVERS_LEFT;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_FAILOVER_POSSIBLE;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_LAST_CONFIRMED;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_PHASE;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_POLICY_REQUIRED;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_PRIMARY_UP;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_RULE_REQUIRED;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_SILENCE_LIMIT;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_SYNC_STANDBYS;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_SYNC_STANDBYS_STREAMING;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_VERDICT;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_WAITING;
+
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.ClusterTopology;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.preflight.FailoverReadiness;
+import dev.primacy.core.view.StalledCommits;
+import dev.primacy.manager.control.ControlLoop.Snapshot;
+import dev.primacy.metrics.GaugeReadings;
+import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.WriteGapEstimate;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Sets the metrics of one cluster. Only the leading manager exports them. */
+final class ClusterGauges {
+
+  private static final double MILLIS = 1000;
+
+  private ClusterGauges() {}
+
+  static void tell(GaugeReadings page, Snapshot snapshot, Map<NodeId, ServerDetails> details) {
+    ClusterView view = snapshot.view();
+    ClusterState state = view.state();
+    String cluster = state.id().name();
+    Epoch confirmed = state.confirmed().map(Reign::epoch).orElse(Epoch.NONE);
+    Verdict verdict = view.judgement().verdict();
+    page.set(CLUSTER_EPOCH, confirmed.number(), cluster);
+    page.set(CLUSTER_BEGUN_EPOCH, state.epoch().number(), cluster);
+    ClusterTopology.Phase phase = ClusterTopology.Phase.of(state.operation());
+    page.set(CLUSTER_PHASE, true, cluster, ApiEnums.label(phase));
+    page.set(CLUSTER_VERDICT, true, cluster, ApiEnums.label(verdict));
+    Optional<StalledCommits> commitWait = StalledCommits.of(view);
+    page.set(CLUSTER_PRIMARY_UP, view.isPrimaryUp() && commitWait.isEmpty(), cluster);
+    page.set(CLUSTER_SILENCE_LIMIT, view.times().silent().toMillis() / MILLIS, cluster);
+    if (view.runningPrimary().isPresent()) {
+      page.set(
+          CLUSTER_COMMIT_WAIT,
+          commitWait.map(w -> w.lasting().toMillis() / MILLIS).orElse(0.0),
+          cluster);
+    }
+    snapshot
+        .waiting()
+        .ifPresent(reason -> page.set(CLUSTER_WAITING, true, cluster, ApiEnums.label(reason)));
+    Optional<FailoverReadiness> readiness = FailoverReadiness.of(view);
+    readiness.ifPresent(ready -> page.set(CLUSTER_FAILOVER_POSSIBLE, ready.possible(), cluster));
+    readiness
+        .flatMap(FailoverReadiness::takeover)
+        .flatMap(new WriteGapEstimate(view, details)::of)
+        .map(gap -> gap.getUnknown() ? Double.POSITIVE_INFINITY : gap.getMillis() / MILLIS)
+        .ifPresent(seconds -> page.set(CLUSTER_EXPECTED_WRITE_GAP, seconds, cluster));
+    page.set(CLUSTER_FAILOVERS_LEFT, Math.max(0, state.failoversLeft()), cluster);
+    page.set(CLUSTER_POLICY_REQUIRED, state.policy().required(), cluster);
+    if (state.confirmed().isPresent()) {
+      tellDurability(page, view, state.reigns().getLast());
+    }
+    tellLastConfirmed(page, state);
+  }
+
+  private static void tellDurability(GaugeReadings page, ClusterView view, Reign reign) {
+    String cluster = view.state().id().name();
+    // Any of these rules may be in effect, so only the weakest can be relied on.
+    int required = reign.rules().stream().mapToInt(r -> r.rule().required()).min().orElse(0);
+    page.set(CLUSTER_RULE_REQUIRED, required, cluster);
+    page.set(CLUSTER_DEGRADED, required < view.state().policy().required(), cluster);
+    DurabilityRule active = activeRule(reign);
+    page.set(CLUSTER_SYNC_STANDBYS, active.syncStandbys().size(), cluster);
+    view.runningPrimary()
+        .ifPresent(primary ->
+            page.set(
+                CLUSTER_SYNC_STANDBYS_STREAMING,
+                active.syncStandbys().stream()
+                    .flatMap(a -> primary.walsender(a.applicationName()).stream())
+                    .filter(w -> w.streaming())
+                    .count(),
+                cluster));
+  }
+
+  static DurabilityRule activeRule(Reign reign) {
+    return reign.rules().stream()
+        .filter(r -> r.stage() == LoggedDurabilityRule.Stage.ACTIVE)
+        .reduce((_, later) -> later)
+        .map(LoggedDurabilityRule::rule)
+        .orElse(DurabilityRule.NONE_REQUIRED);
+  }
+
+  private static void tellLastConfirmed(GaugeReadings page, ClusterState state) {
+    SortedMap<String, Long> last = new TreeMap<>();
+    for (OperationRecord record : state.history()) {
+      if (record.outcome() == OperationRecord.Outcome.CONFIRMED) {
+        last.put(kind(record), record.confirmedAtMillis());
+      }
+    }
+    last.forEach(
+        (kind, at) -> page.set(CLUSTER_LAST_CONFIRMED, at / MILLIS, state.id().name(), kind));
+  }
+
+  private static String kind(OperationRecord record) {
+    if (record.planned().isPresent()) {
+      return "switchover";
+    }
+    boolean stayed = record.choice().filter(c -> c.origin() == Reign.Origin.REINSTATED).isPresent();
+    return stayed ? "reinstatement" : "failover";
+  }
+}

@@ -1,0 +1,71 @@
+package dev.primacy.manager.metrics;
+
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.manager.control.ControlLoop.Snapshot;
+import dev.primacy.metrics.GaugeReadings;
+import dev.primacy.metrics.ManagerMetric;
+import dev.primacy.wire.ApiEnums;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Sets a manager's metrics each time the metrics page is requested.
+ *
+ * <p>Every manager exports its own state and which agents it hears. Only the leader exports the
+ * clusters: a manager that is cut off would continue to report a primary that was replaced.
+ */
+public final class ManagerGauges implements Consumer<GaugeReadings> {
+
+  private static final double MILLIS = 1000;
+
+  private final Supplier<LogStatus> log;
+  private final Supplier<SortedMap<ClusterId, Snapshot>> snapshots;
+  private final Function<ClusterId, Map<NodeId, ServerDetails>> details;
+  private final Supplier<MonoTime> now;
+
+  public ManagerGauges(
+      Supplier<LogStatus> log,
+      Supplier<SortedMap<ClusterId, Snapshot>> snapshots,
+      Function<ClusterId, Map<NodeId, ServerDetails>> details,
+      Supplier<MonoTime> now) {
+    this.log = log;
+    this.snapshots = snapshots;
+    this.details = details;
+    this.now = now;
+  }
+
+  @Override
+  public void accept(GaugeReadings page) {
+    LogStatus status = log.get();
+    tell(page, status);
+    boolean leads = status.alive() && status.role() == LogStatus.Role.LEADER;
+    for (Snapshot snapshot : snapshots.get().values()) {
+      NodeGauges.tellHeard(page, snapshot.view(), now.get());
+      if (leads) {
+        Map<NodeId, ServerDetails> found = details.apply(snapshot.view().state().id());
+        ClusterGauges.tell(page, snapshot, found);
+        NodeGauges.tell(page, snapshot.view(), found);
+      }
+    }
+  }
+
+  private static void tell(GaugeReadings page, LogStatus status) {
+    page.set(ManagerMetric.ROLE, true, ApiEnums.label(status.role()));
+    page.set(ManagerMetric.RAFT_TERM, status.term());
+    page.set(ManagerMetric.RAFT_COMMITTED, status.committed());
+    page.set(ManagerMetric.RAFT_APPLIED, status.applied());
+    for (LogStatus.Member member : status.members()) {
+      member
+          .silentMillis()
+          .ifPresent(silent ->
+              page.set(ManagerMetric.RAFT_MEMBER_SILENT, silent / MILLIS, member.id().name()));
+    }
+  }
+}

@@ -1,0 +1,94 @@
+package dev.primacy.manager.metrics;
+
+import dev.primacy.api.v1.LagTimes;
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.decision.DisplayedNode;
+import dev.primacy.core.observation.NodeObservations;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.metrics.GaugeReadings;
+import dev.primacy.metrics.ManagerMetric;
+import dev.primacy.wire.NodeStatusMapper;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/** Sets the metrics of the nodes of one cluster. */
+final class NodeGauges {
+
+  private static final double NANOS = 1e9;
+  private static final double MILLIS = 1000;
+
+  private NodeGauges() {}
+
+  /** Sets which agents this manager hears. Every manager exports its own observations. */
+  static void tellHeard(GaugeReadings page, ClusterView view, MonoTime now) {
+    String cluster = view.state().id().name();
+    for (NodeId node : view.state().nodes().ids()) {
+      NodeObservations sight = view.sight(node);
+      boolean heard = sight.fresh(now, view.times().silent()).isPresent();
+      page.set(ManagerMetric.NODE_HEARD, heard, cluster, node.name());
+      sight
+          .report()
+          .ifPresent(h ->
+              page.set(
+                  ManagerMetric.NODE_REPORT_AGE,
+                  Math.max(0, now.since(h.at()).toNanos()) / NANOS,
+                  cluster,
+                  node.name()));
+    }
+  }
+
+  /** Sets the state of each node as the leader judges it. */
+  static void tell(GaugeReadings page, ClusterView view, Map<NodeId, ServerDetails> details) {
+    String cluster = view.state().id().name();
+    Optional<Reign> reign = view.state().confirmed().map(_ -> view.state().reigns().getLast());
+    view.state()
+        .nodes()
+        .byId()
+        .forEach((id, node) -> {
+          String name = id.name();
+          DisplayedNode shown = DisplayedNode.of(view, id);
+          page.set(
+              ManagerMetric.NODE_STATE,
+              true,
+              cluster,
+              name,
+              shown.role().name().toLowerCase(Locale.ROOT),
+              shown.state().name().toLowerCase(Locale.ROOT));
+          boolean acknowledges =
+              reign.filter(r -> ClusterGauges.activeRule(r).names(id)).isPresent();
+          page.set(ManagerMetric.NODE_SYNC_STANDBY, acknowledges, cluster, name);
+          page.set(ManagerMetric.NODE_REBUILD, node.rebuild().isPresent(), cluster, name);
+          shown
+              .lag()
+              .ifPresent(lag ->
+                  tellLag(page, lag, NodeStatusMapper.lagTimes(view, lag, details), cluster, name));
+        });
+  }
+
+  private static void tellLag(
+      GaugeReadings page, DisplayedNode.Lag lag, LagTimes times, String cluster, String node) {
+    page.set(ManagerMetric.NODE_LAG_BYTES, lag.write(), cluster, node, "write");
+    if (times.hasWriteMillis()) {
+      page.set(
+          ManagerMetric.NODE_LAG_SECONDS, times.getWriteMillis() / MILLIS, cluster, node, "write");
+    }
+    page.set(ManagerMetric.NODE_LAG_BYTES, lag.flush(), cluster, node, "flush");
+    if (times.hasFlushMillis()) {
+      page.set(
+          ManagerMetric.NODE_LAG_SECONDS, times.getFlushMillis() / MILLIS, cluster, node, "flush");
+    }
+    page.set(ManagerMetric.NODE_LAG_BYTES, lag.replay(), cluster, node, "replay");
+    if (times.hasReplayMillis()) {
+      page.set(
+          ManagerMetric.NODE_LAG_SECONDS,
+          times.getReplayMillis() / MILLIS,
+          cluster,
+          node,
+          "replay");
+    }
+  }
+}

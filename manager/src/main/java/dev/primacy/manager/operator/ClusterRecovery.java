@@ -1,0 +1,214 @@
+package dev.primacy.manager.operator;
+
+import dev.primacy.manager.agents.AgentStreams;
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.api.Refusal;
+import dev.primacy.api.Refusal.Reason;
+import dev.primacy.api.v1.RecoverClusterRequest;
+import dev.primacy.api.v1.RecoverClusterResponse;
+import dev.primacy.api.v1.RecoveryDoubt;
+import dev.primacy.consensus.UnreadableException;
+import dev.primacy.consensus.codec.ClusterRecordText;
+import dev.primacy.core.cluster.AllClusters;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
+import dev.primacy.core.id.Names;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.id.RecoveryGeneration;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.order.Order;
+import dev.primacy.core.order.RecordCopy;
+import dev.primacy.core.recovery.ClusterRecoverySource;
+import dev.primacy.core.recovery.RecoveryPlan;
+import dev.primacy.wire.ApiEnums;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes over a cluster whose record these managers have lost. Only the leader does this.
+ *
+ * <p>First, every agent that answers promises the new generation, and then refuses the orders of
+ * all older managers. Only after that are the agents' copies of the record final. The managers
+ * continue from the newest one.
+ */
+final class ClusterRecovery {
+
+  private static final long PATIENCE_NANOS = 5_000_000_000L;
+  private static final long PAUSE_NANOS = 50_000_000;
+
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterRecovery.class);
+
+  private final AgentStreams agents;
+  private final Function<ClusterId, Optional<ClusterState>> states;
+  private final ReplicatedClusters clusters;
+  private final SecureRandom draws = new SecureRandom();
+
+  ClusterRecovery(
+      AgentStreams agents,
+      Function<ClusterId, Optional<ClusterState>> states,
+      ReplicatedClusters clusters) {
+    this.agents = agents;
+    this.states = states;
+    this.clusters = clusters;
+  }
+
+  RecoverClusterResponse handle(RecoverClusterRequest request) {
+    ClusterId cluster = cluster(request.getCluster());
+    List<ClusterRecoverySource> now = testimonies(cluster, _ -> true);
+    if (isObeyed(cluster, now)) {
+      return RecoverClusterResponse.newBuilder()
+          .setCluster(cluster.name())
+          .setRecovered(true)
+          .build();
+    }
+    RecoveryPlan plan = plan(cluster, now);
+    List<NodeId> gone = gone(request, plan);
+    if (request.getDryRun() || !plan.isPossible(gone)) {
+      return answer(plan, false);
+    }
+    RecoveryGeneration generation = RecoveryPlan.nextGeneration(now, draws.nextLong());
+    List<ClusterRecoverySource> sworn = promised(cluster, now, generation);
+    RecoveryPlan last = plan(cluster, sworn);
+    if (!last.isPossible(gone)) {
+      return answer(last, false);
+    }
+    RecoverCluster change = last.entry(gone, generation);
+    LOG.warn(
+        "cluster={} is being recovered from its agents at epoch {}, revision {} by order of {}; heard {}, missing {}, doubt {}",
+        cluster,
+        last.record().epoch(),
+        last.record().revision(),
+        request.getRequestedBy(),
+        last.heard(),
+        last.missing(),
+        last.doubt());
+    return answer(last, clusters.commit(change).result() == AllClusters.Outcome.DONE);
+  }
+
+  private static ClusterId cluster(String name) {
+    if (!Names.isName(name)) {
+      throw Refusal.of(Reason.BAD_NAME, "'%s' is not a valid cluster name".formatted(name))
+          .toException();
+    }
+    return new ClusterId(name);
+  }
+
+  private static RecoveryPlan plan(ClusterId cluster, List<ClusterRecoverySource> testimonies) {
+    return RecoveryPlan.of(testimonies)
+        .orElseThrow(() ->
+            Refusal.of(
+                    Reason.UNKNOWN_CLUSTER,
+                    "no agent that answers has a record of '%s'; start its agents and repeat"
+                        .formatted(cluster))
+                .toException());
+  }
+
+  private static List<NodeId> gone(RecoverClusterRequest request, RecoveryPlan plan) {
+    List<NodeId> gone = new ArrayList<>();
+    for (String name : request.getGoneList()) {
+      Optional<NodeId> node =
+          plan.missing().stream().filter(missing -> missing.name().equals(name)).findFirst();
+      gone.add(
+          node.orElseThrow(() ->
+              Refusal.of(
+                      Reason.UNKNOWN_NODE,
+                      "%s cannot be given up, because it is not missing in %s; missing are %s"
+                          .formatted(name, plan.record().id(), plan.missing()))
+                  .toException()));
+    }
+    return gone;
+  }
+
+  /**
+   * Whether the agents already obey these managers. Then there is nothing to recover, as when a
+   * request is repeated.
+   */
+  private boolean isObeyed(ClusterId cluster, List<ClusterRecoverySource> testimonies) {
+    Optional<ClusterState> known = states.apply(cluster);
+    return known.isPresent()
+        && testimonies.stream().noneMatch(t -> t.report().isBeyond(known.get()));
+  }
+
+  private List<ClusterRecoverySource> testimonies(
+      ClusterId cluster, Predicate<AgentReport> wanted) {
+    SortedMap<NodeId, AgentReport> heard = agents.heard(cluster);
+    heard.values().removeIf(report -> !report.memory().born() || !wanted.test(report));
+    List<NodeId> nodes = List.copyOf(heard.keySet());
+    List<Optional<RecordCopy>> records = agents.records(cluster, nodes);
+    List<ClusterRecoverySource> testimonies = new ArrayList<>();
+    for (int i = 0; i < nodes.size(); i++) {
+      AgentReport report = Objects.requireNonNull(heard.get(nodes.get(i)));
+      records
+          .get(i)
+          .flatMap(copy -> read(report.node(), copy))
+          .ifPresent(kept ->
+              testimonies.add(new ClusterRecoverySource(report, kept.record(), kept.orderedAt())));
+    }
+    return testimonies;
+  }
+
+  private static Optional<ClusterRecordText.Kept> read(NodeId node, RecordCopy copy) {
+    try {
+      return copy.isPresent() ? Optional.of(ClusterRecordText.read(copy.text())) : Optional.empty();
+    } catch (UnreadableException e) {
+      LOG.error(
+          "node={} keeps a record that this version cannot read, so the recovery ignores it: {}",
+          node,
+          e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * Waits until the agents have promised the generation, and returns the records that they keep
+   * afterwards. Nothing else changes for them.
+   */
+  private List<ClusterRecoverySource> promised(
+      ClusterId cluster, List<ClusterRecoverySource> asked, RecoveryGeneration generation) {
+    long deadline = System.nanoTime() + PATIENCE_NANOS;
+    Predicate<AgentReport> sworn = r -> r.memory().accepted().generation().equals(generation);
+    while (deadline - System.nanoTime() > 0) {
+      SortedMap<NodeId, AgentReport> heard = agents.heard(cluster);
+      boolean all =
+          asked.stream()
+              .map(ClusterRecoverySource::node)
+              .allMatch(node -> Optional.ofNullable(heard.get(node)).filter(sworn).isPresent());
+      if (all) {
+        break;
+      }
+      heard.values().stream()
+          .filter(sworn.negate())
+          .forEach(report -> agents.send(cluster, report.node(), Order.pledge(generation)));
+      LockSupport.parkNanos(PAUSE_NANOS);
+    }
+    return testimonies(cluster, sworn);
+  }
+
+  private static RecoverClusterResponse answer(RecoveryPlan plan, boolean recovered) {
+    ClusterState record = plan.record();
+    return RecoverClusterResponse.newBuilder()
+        .setCluster(record.id().name())
+        .setPrimary(record.reigns().isEmpty() ? "" : record.reigns().getLast().primary().name())
+        .setEpoch(record.confirmed().map(Reign::epoch).map(e -> e.number()).orElse(0L))
+        .addAllHeard(plan.heard().stream().map(NodeId::name).toList())
+        .addAllMissing(plan.missing().stream().map(NodeId::name).toList())
+        .setDoubt(
+            plan.doubt()
+                .map(ApiEnums.DOUBT::write)
+                .orElse(RecoveryDoubt.RECOVERY_DOUBT_UNSPECIFIED))
+        .setOrderedAtMillis(plan.orderedAt())
+        .setRecovered(recovered)
+        .build();
+  }
+}

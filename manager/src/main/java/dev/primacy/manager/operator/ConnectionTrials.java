@@ -1,0 +1,74 @@
+package dev.primacy.manager.operator;
+
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.time.MonoTime;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Lets the agents of all other nodes try to connect to the target of a switchover. The preflight
+ * finds the results in the {@link ClusterView}.
+ */
+final class ConnectionTrials {
+
+  /**
+   * An agent gives up connecting after 0.5 s. With {@code QuestionsToAgents.PATIENCE}, this is
+   * shorter than the time that an operator's command waits for one answer.
+   */
+  private static final Duration PATIENCE = Duration.ofMillis(700);
+
+  private static final Duration BETWEEN_LOOKS = Duration.ofMillis(10);
+
+  /** Asks the agent of {@code standby} to try to connect to {@code node}. */
+  interface Agents {
+    void ask(ClusterId cluster, NodeId standby, NodeId node, Address address);
+  }
+
+  private final ReplicatedClusters clusters;
+  private final Agents agents;
+
+  ConnectionTrials(ReplicatedClusters clusters, Agents agents) {
+    this.clusters = clusters;
+    this.agents = agents;
+  }
+
+  /** Returns when all agents that the managers hear have tried, or after a short time. */
+  void of(ClusterId cluster, NodeId target) {
+    ClusterView view = clusters.view(cluster.name());
+    MonoTime begun = view.now();
+    List<NodeId> others =
+        view.state().nodes().ids().stream()
+            .filter(node -> !node.equals(target) && view.report(node).isPresent())
+            .toList();
+    view.state()
+        .nodes()
+        .find(target)
+        .flatMap(node -> Address.parse(node.settings().replicationAddress()))
+        .ifPresent(address -> {
+          others.forEach(node -> agents.ask(cluster, node, target, address));
+          await(cluster, target, others, begun);
+        });
+  }
+
+  private void await(ClusterId cluster, NodeId target, List<NodeId> others, MonoTime begun) {
+    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    while (deadline - System.nanoTime() > 0 && !haveTried(cluster, target, others, begun)) {
+      LockSupport.parkNanos(BETWEEN_LOOKS.toNanos());
+    }
+  }
+
+  private boolean haveTried(ClusterId cluster, NodeId target, List<NodeId> others, MonoTime begun) {
+    var results = clusters.view(cluster.name()).sight(target).asked();
+    return others.stream()
+        .allMatch(node ->
+            Optional.ofNullable(results.get(node))
+                .filter(result -> !result.at().isBefore(begun))
+                .isPresent());
+  }
+}

@@ -1,0 +1,143 @@
+package dev.primacy.manager.operator;
+
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.api.v1.FailoverFinding;
+import dev.primacy.api.v1.FailoverRequest;
+import dev.primacy.api.v1.FailoverResponse;
+import dev.primacy.api.v1.UnprovenRule;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.operation.ForcedFailover;
+import dev.primacy.core.operation.ForcedFailover.Accepted;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.preflight.ForcedFailoverPreflight;
+import dev.primacy.core.candidate.OperatorStatement;
+import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.ValueMapper;
+import java.util.Optional;
+
+/**
+ * Handles requests for a forced failover, where evidence is missing. It shows what is missing and
+ * what would be lost. Once the operator has attested and accepted enough, it writes the request to
+ * the log.
+ */
+record ForcedFailoverHandler(ReplicatedClusters clusters) {
+
+  FailoverResponse handle(FailoverRequest request) {
+
+    ClusterView view = clusters.view(request.getCluster());
+    ClusterState state = view.state();
+    NodeId confirmed = ReplicatedClusters.primary(state);
+    NodeId to = ReplicatedClusters.node(state, request.getTo());
+    if (to.equals(confirmed) && state.operation() instanceof Operation.Steady) {
+      return FailoverResponse.newBuilder().setFrom(to.name()).setTo(to.name()).build();
+    }
+    ForcedFailoverPreflight plan = ForcedFailoverPreflight.of(view, to);
+    Optional<Long> underWay = underWay(state, to, request);
+    if (request.getDryRun() || underWay.isPresent() || !isEnough(plan, request)) {
+      return answer(plan, view, underWay.orElse(0L));
+    }
+    EpochCause cause =
+        new EpochCause(plan.from(), view.judgement().verdict(), view.judgement().evidence());
+    ReplicatedCommand command =
+        new ReplicatedCommand.BeginForcedFailover(order(view, plan, request), cause);
+    return answer(plan, view, clusters.change(state, command));
+  }
+
+  /** Whether the operator has attested and accepted everything that the managers cannot prove. */
+  private static boolean isEnough(ForcedFailoverPreflight plan, FailoverRequest request) {
+    Optional<Long> accepted =
+        request.hasAcceptDataLoss() ? Optional.of(request.getAcceptDataLoss()) : Optional.empty();
+    return plan.isPossible()
+        && new OperatorStatement(request.getPrimaryIsDown(), accepted)
+            .suffice(
+                plan.fencing() == ForcedFailoverPreflight.Fencing.PROVABLE,
+                plan.losesNothing(),
+                plan.lacks());
+  }
+
+  private static ForcedFailover order(
+      ClusterView view, ForcedFailoverPreflight plan, FailoverRequest request) {
+    Optional<Accepted> accepted =
+        request.hasAcceptDataLoss()
+            ? Optional.of(new Accepted(request.getAcceptDataLoss(), plan.seen()))
+            : Optional.empty();
+    return new ForcedFailover(
+        view.nextEpoch(),
+        plan.from(),
+        plan.to(),
+        request.getPrimaryIsDown(),
+        accepted,
+        request.getRequestedBy());
+  }
+
+  /**
+   * Returns the number of the forced failover in progress, if the request is a repetition of it. A
+   * request that attests or accepts more counts as a new one.
+   */
+  private static Optional<Long> underWay(ClusterState state, NodeId to, FailoverRequest request) {
+    boolean isUnderWay =
+        switch (state.operation()) {
+          case Operation.ChoosingPrimary _, Operation.Promoting _ -> true;
+          case Operation.Created _,
+              Operation.Bootstrapping _,
+              Operation.Steady _,
+              Operation.PreparingSwitchover _,
+              Operation.StoppingPrimary _ ->
+              false;
+        };
+    return isUnderWay
+        ? state
+            .history()
+            .getLast()
+            .forced()
+            .filter(f -> f.to().equals(to) && covers(f, request))
+            .map(_ -> state.history().getLast().id())
+        : Optional.empty();
+  }
+
+  private static boolean covers(ForcedFailover order, FailoverRequest request) {
+    long before = order.accepted().map(Accepted::bytes).orElse(-1L);
+    long now = request.hasAcceptDataLoss() ? request.getAcceptDataLoss() : -1;
+    return now <= before && (order.fromIsDown() || !request.getPrimaryIsDown());
+  }
+
+  static FailoverResponse answer(ForcedFailoverPreflight plan, ClusterView view, long operation) {
+    FailoverResponse.Builder builder =
+        FailoverResponse.newBuilder()
+            .setOperation(operation)
+            .setLossBoundBytes(view.state().policy().lossBoundBytes())
+            .setUnseenBytes(view.unseenBytes().orElse(0))
+            .setFrom(plan.from().name())
+            .setTo(plan.to().name())
+            .addAllFindings(plan.findings().stream().map(ForcedFailoverHandler::finding).toList())
+            .setFencing(ApiEnums.FENCING.write(plan.fencing()))
+            .addAllGaps(plan.gaps().stream().map(ForcedFailoverHandler::gap).toList());
+    plan.lacks().ifPresent(builder::setLacksBytes);
+    plan.held().map(ValueMapper::write).ifPresent(builder::setHeld);
+    plan.seen().map(ValueMapper::write).ifPresent(builder::setSeen);
+    plan.seenMillisAgo().ifPresent(builder::setSeenMillisAgo);
+    return builder.build();
+  }
+
+  private static FailoverFinding finding(ForcedFailoverPreflight.Finding finding) {
+    return FailoverFinding.newBuilder()
+        .setCheck(ApiEnums.FAILOVER_CHECK.write(finding.check()))
+        .setPassed(finding.passed())
+        .setFound(finding.found())
+        .build();
+  }
+
+  private static UnprovenRule gap(ForcedFailoverPreflight.Gap gap) {
+    return UnprovenRule.newBuilder()
+        .setEpoch(gap.epoch())
+        .setNumber(gap.number())
+        .setRule(gap.rule())
+        .addAllIntactStandbys(gap.vouching().stream().map(NodeId::name).toList())
+        .setNeeded(gap.needed())
+        .build();
+  }
+}

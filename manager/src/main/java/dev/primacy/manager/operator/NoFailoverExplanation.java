@@ -1,0 +1,60 @@
+package dev.primacy.manager.operator;
+
+import dev.primacy.api.v1.FailoverResponse;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.preflight.ForcedFailoverPreflight;
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import java.util.Comparator;
+import java.util.Optional;
+
+/**
+ * Explains why there is no automatic failover: what evidence is missing for the best remaining
+ * standby, with figures.
+ */
+final class NoFailoverExplanation {
+
+  private NoFailoverExplanation() {}
+
+  /**
+   * Returns empty if the primary has not failed, if everything can be proven, or if no standby is
+   * left.
+   */
+  static Optional<FailoverResponse> of(ClusterView view) {
+    return isLost(view)
+        ? best(view)
+            .map(node -> ForcedFailoverPreflight.of(view, node))
+            .filter(
+                p -> !p.losesNothing() || p.fencing() != ForcedFailoverPreflight.Fencing.PROVABLE)
+            .map(plan -> ForcedFailoverHandler.answer(plan, view, 0))
+        : Optional.empty();
+  }
+
+  // Uses what every manager observes, because only the leader knows what it waits for.
+  private static boolean isLost(ClusterView view) {
+    return switch (view.state().operation()) {
+      case Operation.Created _, Operation.Bootstrapping _, Operation.StoppingPrimary _ -> false;
+      case Operation.ChoosingPrimary _ -> true;
+      case Operation.Steady _, Operation.PreparingSwitchover _, Operation.Promoting _ ->
+          NoActionReason.againstFailover(view.judgement().verdict()).isEmpty();
+    };
+  }
+
+  private static Optional<NodeId> best(ClusterView view) {
+    Comparator<NodeId> order =
+        Comparator.comparing((NodeId id) -> end(view, id).orElseThrow())
+            .thenComparing(Comparator.<NodeId>naturalOrder().reversed());
+    return view.state().nodes().ids().stream().filter(id -> end(view, id).isPresent()).max(order);
+  }
+
+  private static Optional<Position> end(ClusterView view, NodeId id) {
+    return view.report(id)
+        .map(AgentReport::server)
+        .flatMap(
+            s -> s instanceof ObservedServer.Standby b ? Optional.of(b.end()) : Optional.empty());
+  }
+}

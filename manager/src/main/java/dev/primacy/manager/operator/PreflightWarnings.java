@@ -1,0 +1,278 @@
+package dev.primacy.manager.operator;
+
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_ARCHIVER_BEHIND;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_BACKUP_RUNNING;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_COLLATIONS_DIFFER;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_LONG_TRANSACTIONS;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_MISSING_EVERYWHERE;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_MISSING_ON_HOST;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_NOT_INSPECTED;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_PREPARED_TRANSACTIONS;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_SETTINGS_DIFFER;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_SLOTS_LOST;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_UNLOGGED_DATA;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_WRITES_AT_RISK;
+
+import dev.primacy.api.v1.PreflightWarning;
+import dev.primacy.api.v1.PreflightWarningKind;
+import dev.primacy.api.v1.ServerActivity;
+import dev.primacy.api.v1.ServerInventory;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.monitor.ActivityInspector;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Finds what a change of primary would interrupt, what applications would lack afterwards, and
+ * which settings put a failover at risk. A warning blocks nothing, because only people can weigh
+ * that cost.
+ */
+final class PreflightWarnings {
+
+  private static final int MOST_NAMED = 10;
+
+  /** How many finished WAL files a healthy archiver may still have to archive. */
+  private static final long USUALLY_UNARCHIVED = 1;
+
+  /** The old or new primary, with the activity on its server if its agent reported any. */
+  record Inspected(NodeId node, Optional<ServerActivity> found) {}
+
+  private final List<PreflightWarning> warnings = new ArrayList<>();
+
+  private PreflightWarnings() {}
+
+  /**
+   * Returns the running primary, and then each running standby that may be promoted; or no node.
+   */
+  static List<NodeId> toInspect(ClusterView view) {
+    return view.runningPrimary().isEmpty()
+        ? List.of()
+        : Stream.concat(
+                Stream.of(view.state().reigns().getLast().primary()),
+                view.state().nodes().ids().stream()
+                    .filter(id -> view.runningStandby(id).isPresent() && !isExcluded(view, id)))
+            .toList();
+  }
+
+  static List<PreflightWarning> ofSwitchover(Inspected primary, Inspected target) {
+    PreflightWarnings all = new PreflightWarnings();
+    all.addIfSilent(primary);
+    all.addIfSilent(target);
+    primary.found().ifPresent(found -> all.addInterrupted(primary.node(), found));
+    all.compare(primary, List.of(target));
+    return List.copyOf(all.warnings);
+  }
+
+  static List<PreflightWarning> ofFailover(
+      ClusterView view, Inspected primary, List<Inspected> standbys) {
+    PreflightWarnings all = new PreflightWarnings();
+    all.addIfSilent(primary);
+    standbys.forEach(all::addIfSilent);
+    all.compare(primary, standbys);
+    all.addRisks(view, view.state().reigns().getLast());
+    return List.copyOf(all.warnings);
+  }
+
+  private void addIfSilent(Inspected node) {
+    if (node.found().isEmpty()) {
+      add(
+          PREFLIGHT_WARNING_KIND_NOT_INSPECTED,
+          "the agent of %s did not answer in time, so its server was not checked"
+              .formatted(node.node()));
+    }
+  }
+
+  private void addInterrupted(NodeId node, ServerActivity found) {
+    if (found.getArchiverFails() || found.getUnarchived() > USUALLY_UNARCHIVED) {
+      String state = found.getArchiverFails() ? ", but its archiver fails" : "";
+      add(
+          PREFLIGHT_WARNING_KIND_ARCHIVER_BEHIND,
+          "%s can stop only when %d more WAL files are archived%s"
+              .formatted(node, found.getUnarchived(), state));
+    }
+    if (found.getLongTransactions() > 0) {
+      add(
+          PREFLIGHT_WARNING_KIND_LONG_TRANSACTIONS,
+          "%d transactions are older than %s (the oldest: %s) and will be cancelled"
+              .formatted(
+                  found.getLongTransactions(),
+                  words(ActivityInspector.LONG_TRANSACTION),
+                  words(Duration.ofMillis(found.getOldestTransactionMillis()))));
+    }
+    if (found.getPreparedTransactions() > 0) {
+      add(
+          PREFLIGHT_WARNING_KIND_PREPARED_TRANSACTIONS,
+          "%d prepared transactions keep their locks; finish them on the new primary"
+              .formatted(found.getPreparedTransactions()));
+    }
+    if (found.getBackups() > 0) {
+      add(
+          PREFLIGHT_WARNING_KIND_BACKUP_RUNNING,
+          "%d running base backups of %s will be aborted".formatted(found.getBackups(), node));
+    }
+  }
+
+  private void addNotCarriedOver(ServerActivity from, NodeId target, ServerActivity to) {
+    List<String> differ =
+        new TreeMap<>(from.getCollationsMap())
+            .entrySet().stream()
+                .filter(c -> to.getCollationsMap().containsKey(c.getKey()))
+                .filter(c -> !c.getValue().equals(to.getCollationsMap().get(c.getKey())))
+                .map(c ->
+                    "%s (%s instead of %s)"
+                        .formatted(c.getKey(), to.getCollationsMap().get(c.getKey()), c.getValue()))
+                .toList();
+    if (!differ.isEmpty()) {
+      add(
+          PREFLIGHT_WARNING_KIND_COLLATIONS_DIFFER,
+          "%s has another collation version in %s, so indexes on text may be wrong there"
+              .formatted(target, String.join(", ", differ)));
+    }
+    List<String> lost =
+        from.getReplicationSlotsList().stream()
+            .filter(s -> !to.getReplicationSlotsList().contains(s))
+            .toList();
+    if (!lost.isEmpty()) {
+      add(
+          PREFLIGHT_WARNING_KIND_SLOTS_LOST,
+          "%s lacks the replication slots %s, so their readers must set up replication again"
+              .formatted(target, String.join(", ", lost)));
+    }
+  }
+
+  private static String words(Duration age) {
+    long seconds = age.toSeconds();
+    return seconds < 120
+        ? seconds + " s"
+        : seconds < 7200 ? seconds / 60 + " min" : seconds / 3600 + " h";
+  }
+
+  private void compare(Inspected primary, List<Inspected> standbys) {
+    for (Inspected standby : standbys) {
+      if (primary.found().isPresent() && standby.found().isPresent()) {
+        addNotCarriedOver(primary.found().get(), standby.node(), standby.found().get());
+      }
+    }
+    List<Inspected> nodes =
+        Stream.concat(Stream.of(primary), standbys.stream())
+            .filter(n -> n.found().isPresent())
+            .toList();
+    nodes.forEach(node -> addMissing(node, primary, nodes));
+    List<String> unlogged = inventory(primary).getUnloggedList();
+    if (!unlogged.isEmpty()) {
+      add(
+          PREFLIGHT_WARNING_KIND_UNLOGGED_DATA,
+          "on a new primary, unlogged tables are empty and unlogged sequences start again: "
+              + String.join(", ", unlogged)
+              + "; to keep one: alter table NAME set logged");
+    }
+    standbys.forEach(standby -> addDifferences(primary, standby));
+  }
+
+  private void addMissing(Inspected node, Inspected primary, List<Inspected> all) {
+    List<String> missing = inventory(node).getMissingList();
+    if (!missing.isEmpty()) {
+      // What no host has is often a leftover, and a change of primary makes nothing worse.
+      boolean everywhere =
+          inventory(primary).getMissingList().containsAll(missing)
+              && all.stream()
+                  .map(PreflightWarnings::inventory)
+                  .allMatch(other ->
+                      other.getIncomplete() || other.getMissingList().containsAll(missing));
+      add(
+          everywhere
+              ? PREFLIGHT_WARNING_KIND_MISSING_EVERYWHERE
+              : PREFLIGHT_WARNING_KIND_MISSING_ON_HOST,
+          "%s lacks %s; applications that need this fail there, so install it on that host"
+              .formatted(node.node(), some(missing)));
+    }
+    if (inventory(node).getIncomplete()) {
+      add(
+          PREFLIGHT_WARNING_KIND_NOT_INSPECTED,
+          "not all databases of %s could be checked in time; try again in a moment"
+              .formatted(node.node()));
+    }
+  }
+
+  private void addDifferences(Inspected primary, Inspected standby) {
+    ServerInventory there = inventory(standby);
+    new TreeMap<>(inventory(primary).getSettingsMap())
+        .forEach((name, value) -> {
+          String other = there.getSettingsOrDefault(name, value);
+          if (!other.equals(value)) {
+            add(
+                PREFLIGHT_WARNING_KIND_SETTINGS_DIFFER,
+                "%s is '%s' on %s, but '%s' on the primary %s; make it the same on both hosts"
+                    .formatted(name, other, standby.node(), value, primary.node()));
+          }
+        });
+    List<String> rules =
+        inventory(primary).getClientRulesList().stream()
+            .filter(rule -> !there.getClientRulesList().contains(rule))
+            .toList();
+    if (!rules.isEmpty() && !there.getClientRulesList().isEmpty()) {
+      add(
+          PREFLIGHT_WARNING_KIND_SETTINGS_DIFFER,
+          "%s lacks client rules (hba) of the primary %s, so it may refuse its clients: %s"
+              .formatted(standby.node(), primary.node(), some(rules)));
+    }
+  }
+
+  private void addRisks(ClusterView view, Reign reign) {
+    for (NodeId id : view.state().nodes().ids()) {
+      if (reign.newestRule().rule().names(id)
+          && !view.state().nodes().find(id).orElseThrow().settings().acknowledge()) {
+        add(
+            PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
+            id
+                + " has acknowledge: false, but commits wait for it until another standby can replace it");
+      }
+      if (isExcluded(view, id) && !id.equals(reign.primary())) {
+        add(
+            PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
+            id
+                + " has promotion: must_not, so a failover waits if it alone has received the last WAL;"
+                + " prefer_not avoids that");
+      }
+    }
+    if (reign.mayBeAsync() && view.state().policy().lease().isEmpty()) {
+      add(
+          PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
+          "commits wait for no standby and there is no lease, so a failover needs an operator if"
+              + " the primary's whole host is lost");
+    }
+  }
+
+  private static boolean isExcluded(ClusterView view, NodeId id) {
+    return view.state().nodes().find(id).orElseThrow().settings().promotion()
+        == PromotionPriority.MUST_NOT;
+  }
+
+  private static ServerInventory inventory(Inspected node) {
+    return node.found()
+        .map(ServerActivity::getInventory)
+        .orElse(ServerInventory.getDefaultInstance());
+  }
+
+  private static String some(List<String> all) {
+    return all.size() <= MOST_NAMED
+        ? String.join(", ", all)
+        : "%s and %d more"
+            .formatted(String.join(", ", all.subList(0, MOST_NAMED)), all.size() - MOST_NAMED);
+  }
+
+  private void add(PreflightWarningKind kind, String found) {
+    warnings.add(warning(kind, found));
+  }
+
+  static PreflightWarning warning(PreflightWarningKind kind, String found) {
+    return PreflightWarning.newBuilder().setKind(kind).setFound(found).build();
+  }
+}

@@ -1,0 +1,50 @@
+package dev.primacy.manager.operator;
+
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.ReinitNodeRequest;
+import dev.primacy.api.v1.ReinitNodeResponse;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Node;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.cluster.RebuildReason;
+import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.preflight.ReinitPreflight;
+import java.util.Optional;
+
+/** Handles requests to replace a standby's data by a copy of the primary's. */
+record ReinitHandler(ReplicatedClusters clusters) {
+
+  ReinitNodeResponse handle(ReinitNodeRequest request) {
+
+    ClusterView view = clusters.view(request.getCluster());
+    ClusterState state = view.state();
+    NodeId node = ReplicatedClusters.node(state, request.getNode());
+    if (state.nodes().find(node).flatMap(Node::rebuild).isPresent()) {
+      return ReinitNodeResponse.newBuilder().setUnderWay(true).build();
+    }
+    Optional<ReinitPreflight.Obstacle> obstacle = ReinitPreflight.of(view, node);
+    if (obstacle.isPresent()) {
+      throw Refusal.of(Refusal.Reason.NOT_READY, words(obstacle.get(), node)).toException();
+    }
+    clusters.change(state, new OrderRebuild(node, RebuildReason.ORDERED));
+    return ReinitNodeResponse.getDefaultInstance();
+  }
+
+  private static String words(ReinitPreflight.Obstacle obstacle, NodeId node) {
+    String text =
+        switch (obstacle) {
+          case IS_PRIMARY ->
+              "%s is the primary, so nothing was ordered: all copies are made from it. First make"
+                  + " another node primary: primacy switchover";
+          case NO_PRIMARY ->
+              "no primary runs from which %s could be copied, so nothing was ordered; to see why:"
+                  + " primacy status";
+          case IS_NEEDED ->
+              "without %s, too few standbys hold the acknowledged commits, so nothing was ordered;"
+                  + " wait until another standby streams: primacy status";
+        };
+    return text.formatted(node);
+  }
+}

@@ -1,0 +1,51 @@
+package dev.primacy.manager.operator;
+
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.RemoveNodeRequest;
+import dev.primacy.api.v1.RemoveNodeResponse;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.view.ClusterView;
+import java.util.Optional;
+
+/** Handles requests to forget a node. */
+record RemoveNodeHandler(ReplicatedClusters clusters) {
+
+  RemoveNodeResponse handle(RemoveNodeRequest request) {
+
+    ClusterView view = clusters.view(request.getCluster());
+    ClusterState state = view.state();
+    NodeId node = ReplicatedClusters.node(state, request.getNode());
+    Optional<String> obstacle = obstacle(view, node);
+    if (obstacle.isPresent()) {
+      throw Refusal.of(Refusal.Reason.NOT_READY, node + " was not removed: " + obstacle.get())
+          .toException();
+    }
+    clusters.change(state, new ReplicatedCommand.RemoveNode(node));
+    RemoveNodeResponse.Builder answer = RemoveNodeResponse.newBuilder();
+    state
+        .policy()
+        .asyncFallback()
+        .waitWith(state.nodes().size() - 2)
+        .filter(_ -> state.policy().required() > 0)
+        .ifPresent(wait -> answer.setAsyncFallbackMillis(wait.toMillis()));
+    return answer.build();
+  }
+
+  private static Optional<String> obstacle(ClusterView view, NodeId node) {
+    if (view.state().primary().filter(node::equals).isPresent()) {
+      return Optional.of("it is the primary. First make another node primary: primacy switchover");
+    }
+    if (view.report(node).isPresent()) {
+      return Optional.of(
+          "its agent runs, and would add it again. On its host: systemctl disable --now primacy-agent");
+    }
+    return view.state().isRemovable(node)
+        ? Optional.empty()
+        : Optional.of(
+            "commits or a failover may still need it. Stop its PostgreSQL, and wait until"
+                + " commits wait for other standbys only: primacy status");
+  }
+}

@@ -1,0 +1,105 @@
+package dev.primacy.manager.operator;
+
+import dev.primacy.manager.rpc.RequestRouter;
+import dev.primacy.manager.group.GroupChanges;
+import dev.primacy.manager.group.LeaveGroupHandler;
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.peers.JoinedGroup;
+import dev.primacy.manager.agents.PoolerStreams;
+import dev.primacy.manager.agents.AgentStreams;
+import dev.primacy.manager.group.HandoverHandler;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.peers.PeerManagers;
+import static dev.primacy.api.v1.AuditServiceGrpc.getRecordMethod;
+import static dev.primacy.api.v1.HandoverServiceGrpc.getHandOverMethod;
+import static dev.primacy.api.v1.OperatorServiceGrpc.getConnectedAgentsMethod;
+import static dev.primacy.api.v1.OperatorServiceGrpc.getCreateClusterMethod;
+import static dev.primacy.api.v1.OperatorServiceGrpc.getDeleteClusterMethod;
+import static dev.primacy.api.v1.OperatorServiceGrpc.getExplainMethod;
+import static dev.primacy.api.v1.OperatorServiceGrpc.getFailoverMethod;
+import static dev.primacy.api.v1.OperatorServiceGrpc.getHistoryMethod;
+import static dev.primacy.api.v1.OperatorServiceGrpc.getReinitNodeMethod;
+import static dev.primacy.api.v1.OperatorServiceGrpc.getRemoveNodeMethod;
+import static dev.primacy.api.v1.OperatorServiceGrpc.getRestartServerMethod;
+import static dev.primacy.api.v1.OperatorServiceGrpc.getResumeFailoversMethod;
+import static dev.primacy.api.v1.OperatorServiceGrpc.getStatusMethod;
+import static dev.primacy.api.v1.OperatorServiceGrpc.getSwitchoverMethod;
+import static dev.primacy.api.v1.RecoveryServiceGrpc.getAddManagerMethod;
+import static dev.primacy.api.v1.RecoveryServiceGrpc.getLeaveGroupMethod;
+import static dev.primacy.api.v1.RecoveryServiceGrpc.getRecoverClusterMethod;
+import static dev.primacy.api.v1.RecoveryServiceGrpc.getRemoveManagerMethod;
+import static dev.primacy.api.v1.RecoveryServiceGrpc.getReplaceManagerMethod;
+
+import dev.primacy.api.v1.AuditServiceGrpc;
+import dev.primacy.api.v1.HandoverServiceGrpc;
+import dev.primacy.api.v1.OperatorServiceGrpc;
+import dev.primacy.api.v1.OrderRecord;
+import dev.primacy.api.v1.RecordResponse;
+import dev.primacy.api.v1.RecoveryServiceGrpc;
+import dev.primacy.core.cluster.Entry;
+import dev.primacy.wire.OperationMapper;
+import io.grpc.BindableService;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The table that names the handler of each request. */
+public record RequestRoutes(
+    ManagerSettings settings,
+    JoinedGroup group,
+    PeerManagers peers,
+    ReplicatedClusters clusters,
+    AgentStreams agents,
+    PoolerStreams poolers,
+    StatusQueries queries,
+    LeaveGroupHandler leaveGroup) {
+
+  /** Adds all handlers to the router, and returns the services that it then serves. */
+  public List<BindableService> addTo(RequestRouter router) {
+    addForClusters(router);
+    addForManagers(router);
+    return Stream.of(
+            OperatorServiceGrpc.getServiceDescriptor(),
+            HandoverServiceGrpc.getServiceDescriptor(),
+            RecoveryServiceGrpc.getServiceDescriptor(),
+            AuditServiceGrpc.getServiceDescriptor())
+        .map(router::service)
+        .toList();
+  }
+
+  private void addForClusters(RequestRouter router) {
+    var switchover =
+        new SwitchoverHandler(
+            clusters, agents.inspections()::of, agents::details, agents::ask, poolers::warnings);
+    var deletion = new DeleteClusterHandler(settings.id(), clusters, agents, peers);
+    var handover = new HandoverHandler(request -> router.call(getSwitchoverMethod(), request));
+    router.add(getStatusMethod(), queries::status);
+    router.add(getExplainMethod(), queries::explain);
+    router.add(getHistoryMethod(), request -> queries.history(request.getCluster()));
+    router.add(getCreateClusterMethod(), new CreateClusterHandler(clusters, agents)::handle);
+    router.add(getDeleteClusterMethod(), deletion::handle);
+    router.add(getConnectedAgentsMethod(), deletion::connectedAgents);
+    router.add(getSwitchoverMethod(), switchover::handle);
+    router.add(getHandOverMethod(), handover::handle);
+    router.add(getFailoverMethod(), new ForcedFailoverHandler(clusters)::handle);
+    router.add(getResumeFailoversMethod(), new ResumeFailoversHandler(clusters)::handle);
+    router.add(getRestartServerMethod(), new ServerRestartHandler(clusters, agents)::handle);
+    router.add(getReinitNodeMethod(), new ReinitHandler(clusters)::handle);
+    router.add(getRemoveNodeMethod(), new RemoveNodeHandler(clusters)::handle);
+  }
+
+  private void addForManagers(RequestRouter router) {
+    var changes = new GroupChanges(settings, group, peers);
+    var recovery = new ClusterRecovery(agents, id -> group.log().state().find(id), clusters);
+    router.add(getAddManagerMethod(), changes::add);
+    router.add(getReplaceManagerMethod(), changes::replace);
+    router.add(getRemoveManagerMethod(), changes::remove);
+    router.add(getLeaveGroupMethod(), leaveGroup::handle);
+    router.add(getRecoverClusterMethod(), recovery::handle);
+    router.add(getRecordMethod(), this::addToHistory);
+  }
+
+  private RecordResponse addToHistory(OrderRecord request) {
+    clusters.commit(new Entry.Change.RecordOrder(OperationMapper.read(request)));
+    return RecordResponse.getDefaultInstance();
+  }
+}

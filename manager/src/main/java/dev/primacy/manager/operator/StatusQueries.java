@@ -1,0 +1,168 @@
+package dev.primacy.manager.operator;
+
+import dev.primacy.manager.group.ManagerStatusMapper;
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.agents.PoolerStreams;
+import dev.primacy.manager.agents.AgentStreams;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.api.v1.ExplainRequest;
+import dev.primacy.api.v1.ExplainResponse;
+import dev.primacy.api.v1.HistoryResponse;
+import dev.primacy.api.v1.NodeProblem;
+import dev.primacy.api.v1.PreflightWarning;
+import dev.primacy.api.v1.StatusRequest;
+import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.consensus.ReplicatedLog;
+import dev.primacy.core.cluster.AllClusters;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.cluster.Entry;
+import dev.primacy.core.id.Names;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.control.ControlLoop.Snapshot;
+import dev.primacy.manager.operator.PreflightWarnings.Inspected;
+import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.ClusterStatusMapper;
+import dev.primacy.wire.NodeStatusMapper;
+import dev.primacy.wire.OperationMapper;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.stream.IntStream;
+
+/** Answers the requests that change nothing, from the newest state that this manager has seen. */
+public record StatusQueries(
+    ManagerSettings settings,
+    ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> log,
+    ReplicatedClusters clusters,
+    PeerManagers peers,
+    AgentStreams agents,
+    PoolerStreams poolers) {
+
+  StatusResponse status(StatusRequest request) {
+    return request.getInspect()
+        ? inspectedStatus(request.getCluster())
+        : status(request.getCluster());
+  }
+
+  /** Returns the state of the managers and of one cluster, or of all if the name is empty. */
+  public StatusResponse status(String cluster) {
+    StatusResponse.Builder response =
+        ManagerStatusMapper.of(settings, log.status(), peers)
+            .setAnsweredBy(settings.id().name())
+            .setInsecureNetwork(settings.isExposed());
+    for (Snapshot snapshot :
+        cluster.isEmpty() ? clusters.snapshots().values() : List.of(clusters.snapshot(cluster))) {
+      ClusterId id = snapshot.view().state().id();
+      response.addClusters(
+          ClusterStatusMapper.of(snapshot.view(), snapshot.waiting(), agents.details(id))
+              .toBuilder()
+              .addAllPoolers(poolers.status(id)));
+      response.addAllCertificates(agents.certificates(id));
+    }
+    lost().forEach((id, nodes) -> response.addLost(ClusterStatusMapper.lost(id, nodes)));
+    return response.build();
+  }
+
+  /** Also asks the agents what applications would lack on another primary, all clusters at once. */
+  private StatusResponse inspectedStatus(String cluster) {
+    StatusResponse.Builder response = status(cluster).toBuilder();
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      var found =
+          response.getClustersList().stream()
+              .map(each -> clusters.snapshot(each.getName()).view())
+              .map(view -> CompletableFuture.supplyAsync(() -> warnings(view), threads))
+              .toList();
+      for (int i = 0; i < found.size(); i++) {
+        response.getClustersBuilder(i).addAllWarnings(found.get(i).join());
+      }
+    }
+    return response.build();
+  }
+
+  private List<PreflightWarning> warnings(ClusterView view) {
+    List<NodeId> nodes = PreflightWarnings.toInspect(view);
+    if (nodes.isEmpty()) {
+      return List.of();
+    }
+    var found = agents.inspections().of(view.state().id(), nodes);
+    List<Inspected> all =
+        IntStream.range(0, nodes.size())
+            .mapToObj(i -> new Inspected(nodes.get(i), found.get(i)))
+            .toList();
+    return PreflightWarnings.ofFailover(view, all.getFirst(), all.subList(1, all.size()));
+  }
+
+  ExplainResponse explain(ExplainRequest request) {
+    Snapshot snapshot = clusters.snapshot(request.getCluster());
+    ClusterView view = snapshot.view();
+    ExplainResponse.Builder response =
+        ExplainResponse.newBuilder()
+            .setCluster(request.getCluster())
+            .setVerdict(ApiEnums.VERDICT.write(view.judgement().verdict()))
+            .setFailoverBudget(ClusterStatusMapper.failoverBudget(view));
+    snapshot.waiting().map(ApiEnums.NO_ACTION_REASON::write).ifPresent(response::setWaiting);
+    view.judgement().evidence().stream().map(OperationMapper::write).forEach(response::addEvidence);
+    NoFailoverExplanation.of(view).ifPresent(response::setBestLeft);
+    view.state().nodes().ids().stream()
+        .flatMap(id -> nodeProblem(view, id).stream())
+        .forEach(response::addNodeProblems);
+    operation(snapshot, request).map(OperationMapper::write).ifPresent(response::setOperation);
+    return response.build();
+  }
+
+  /** The requests that named a cluster are shown even if there is no such cluster now. */
+  public HistoryResponse history(String cluster) {
+    HistoryResponse.Builder response = HistoryResponse.newBuilder().setCluster(cluster);
+    boolean hasOnlyRequests =
+        Names.isName(cluster)
+            && log.state().find(new ClusterId(cluster)).isEmpty()
+            && log.state().orders().stream().anyMatch(order -> order.cluster().equals(cluster));
+    if (!hasOnlyRequests) {
+      clusters.view(cluster).state().history().stream()
+          .map(OperationMapper::write)
+          .forEach(response::addOperations);
+    }
+    log.state().orders().stream()
+        .filter(order -> order.cluster().isEmpty() || order.cluster().equals(cluster))
+        .map(OperationMapper::write)
+        .forEach(response::addOrders);
+    return response.build();
+  }
+
+  /**
+   * Returns the clusters whose agents follow a record that these managers do not have, with the
+   * nodes that say so.
+   */
+  private SortedMap<ClusterId, SortedSet<NodeId>> lost() {
+    SortedMap<ClusterId, SortedSet<NodeId>> lost = new TreeMap<>(agents.lost());
+    clusters
+        .snapshots()
+        .forEach((id, snapshot) -> {
+          if (snapshot.view().isSuperseded()) {
+            lost.put(id, new TreeSet<>(agents.heard(id).keySet()));
+          }
+        });
+    return lost;
+  }
+
+  private Optional<NodeProblem> nodeProblem(ClusterView view, NodeId id) {
+    return NodeStatusMapper.problem(view, id, agents.details(view.state().id()))
+        .map(words -> NodeProblem.newBuilder().setNode(id.name()).setProblem(words).build());
+  }
+
+  private static Optional<OperationRecord> operation(Snapshot snapshot, ExplainRequest request) {
+    List<OperationRecord> history = snapshot.view().state().history();
+    if (request.getOperation() == 0) {
+      return history.isEmpty() ? Optional.empty() : Optional.of(history.getLast());
+    }
+    return history.stream().filter(r -> r.id() == request.getOperation()).findFirst();
+  }
+}

@@ -1,0 +1,176 @@
+package dev.primacy.manager.operator;
+
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.PreflightWarning;
+import dev.primacy.api.v1.PreflightWarningKind;
+import dev.primacy.api.v1.ServerActivity;
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.SwitchoverFinding;
+import dev.primacy.api.v1.SwitchoverRequest;
+import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.preflight.ExpectedTakeover;
+import dev.primacy.core.preflight.SwitchoverPreflight;
+import dev.primacy.manager.operator.PreflightWarnings.Inspected;
+import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.WriteGapEstimate;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * Handles requests for a switchover. It reports what prevents the switchover; if nothing does, it
+ * writes the request to the log.
+ */
+final class SwitchoverHandler {
+
+  private static final PreflightWarning NOBODY_LEFT =
+      PreflightWarnings.warning(
+          PreflightWarningKind.PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
+          "writes would not continue, because too few other nodes run with acknowledge: true");
+
+  /**
+   * Asks the agents of these nodes for backups, long transactions and other activity that a
+   * switchover would interrupt. The results are in the order of the nodes.
+   */
+  interface Inquiry {
+    List<Optional<ServerActivity>> of(ClusterId cluster, List<NodeId> nodes);
+  }
+
+  private final ReplicatedClusters clusters;
+  private final Inquiry inquiry;
+  private final Function<ClusterId, Map<NodeId, ServerDetails>> details;
+  private final ConnectionTrials trials;
+  private final Function<ClusterId, List<PreflightWarning>> poolerWarnings;
+
+  SwitchoverHandler(
+      ReplicatedClusters clusters,
+      Inquiry inquiry,
+      Function<ClusterId, Map<NodeId, ServerDetails>> details,
+      ConnectionTrials.Agents agents,
+      Function<ClusterId, List<PreflightWarning>> poolerWarnings) {
+    this.clusters = clusters;
+    this.inquiry = inquiry;
+    this.details = details;
+    this.trials = new ConnectionTrials(clusters, agents);
+    this.poolerWarnings = poolerWarnings;
+  }
+
+  SwitchoverResponse handle(SwitchoverRequest request) {
+
+    ClusterView view = clusters.view(request.getCluster());
+    ClusterState state = view.state();
+    ClusterId cluster = state.id();
+    NodeId from = ReplicatedClusters.primary(state);
+    if (!request.getFrom().isEmpty() && !request.getFrom().equals(from.name())) {
+      return answer(from, from, List.of(), 0).build();
+    }
+    Optional<NodeId> next = next(state).filter(node -> !node.equals(from));
+    NodeId to =
+        request.getTo().isEmpty()
+            ? next.orElseGet(() -> best(view, from))
+            : ReplicatedClusters.node(state, request.getTo());
+    if (next.filter(to::equals).isPresent()) {
+      return answer(from, to, List.of(), state.history().getLast().id()).build();
+    }
+    if (to.equals(from)) {
+      return answer(from, to, List.of(), 0).build();
+    }
+    trials.of(cluster, to);
+    List<SwitchoverPreflight.Finding> findings =
+        SwitchoverPreflight.of(clusters.view(request.getCluster()), to);
+    boolean clear = findings.stream().allMatch(SwitchoverPreflight.Finding::passed);
+    if (request.getDryRun()) {
+      SwitchoverResponse.Builder plan =
+          answer(from, to, findings, 0).addAllWarnings(warnings(cluster, from, to));
+      if (clear) {
+        new WriteGapEstimate(view, details.apply(cluster))
+            .of(ExpectedTakeover.ofSwitchover(view, to))
+            .ifPresentOrElse(plan::setWriteGap, () -> plan.addWarnings(NOBODY_LEFT));
+      }
+      return plan.addAllWarnings(poolerWarnings.apply(cluster)).build();
+    }
+    if (!clear) {
+      return answer(from, to, findings, 0).build();
+    }
+    Switchover order = new Switchover(from, to, request.getRequestedBy());
+    long operation = clusters.change(state, new ReplicatedCommand.PrepareSwitchover(order));
+    return answer(from, to, findings, operation).build();
+  }
+
+  /**
+   * Returns the first standby by name that passes all checks. If none does, returns the first one
+   * that may be promoted, to show why.
+   */
+  private static NodeId best(ClusterView view, NodeId from) {
+    List<NodeId> standbys =
+        view.state().nodes().ids().stream().filter(id -> !id.equals(from)).toList();
+    return standbys.stream()
+        .filter(id ->
+            SwitchoverPreflight.of(view, id).stream().allMatch(SwitchoverPreflight.Finding::passed))
+        .findFirst()
+        .or(() -> standbys.stream().min(Comparator.comparing(id -> isExcluded(view, id))))
+        .orElseThrow(() ->
+            Refusal.of(
+                    Refusal.Reason.UNKNOWN_NODE,
+                    view.state().id()
+                        + " has no standby that could become primary; add a node first")
+                .toException());
+  }
+
+  private static boolean isExcluded(ClusterView view, NodeId id) {
+    return view.state().nodes().find(id).orElseThrow().settings().promotion()
+        == PromotionPriority.MUST_NOT;
+  }
+
+  /** Returns the node to which a switchover in progress moves the primary. */
+  private static Optional<NodeId> next(ClusterState state) {
+    return switch (state.operation()) {
+      case Operation.PreparingSwitchover preparing -> Optional.of(preparing.order().to());
+      case Operation.StoppingPrimary stopping -> Optional.of(stopping.order().to());
+      case Operation.ChoosingPrimary choosing -> choosing.preferred();
+      case Operation.Created _,
+          Operation.Bootstrapping _,
+          Operation.Steady _,
+          Operation.Promoting _ ->
+          Optional.empty();
+    };
+  }
+
+  private static SwitchoverResponse.Builder answer(
+      NodeId from, NodeId to, List<SwitchoverPreflight.Finding> findings, long operation) {
+    return SwitchoverResponse.newBuilder()
+        .setOperation(operation)
+        .setFrom(from.name())
+        .setTo(to.name())
+        .addAllFindings(findings.stream().map(SwitchoverHandler::finding).toList());
+  }
+
+  private static SwitchoverFinding finding(SwitchoverPreflight.Finding finding) {
+    return SwitchoverFinding.newBuilder()
+        .setCheck(ApiEnums.SWITCHOVER_CHECK.write(finding.check()))
+        .setPassed(finding.passed())
+        .setFound(finding.found())
+        .build();
+  }
+
+  /**
+   * Returns warnings about other activity on both servers. Only a dry run asks for them, because a
+   * request does not wait for answers of agents.
+   */
+  private List<PreflightWarning> warnings(ClusterId cluster, NodeId from, NodeId to) {
+    List<Optional<ServerActivity>> found = inquiry.of(cluster, List.of(from, to));
+    return PreflightWarnings.ofSwitchover(
+        new Inspected(from, found.getFirst()), new Inspected(to, found.getLast()));
+  }
+}

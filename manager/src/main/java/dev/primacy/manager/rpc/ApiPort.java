@@ -1,0 +1,111 @@
+package dev.primacy.manager.rpc;
+
+import dev.primacy.manager.topology.TopologyPublisher;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.api.ConnectionSecurity;
+import dev.primacy.api.v1.AgentServiceGrpc;
+import dev.primacy.api.v1.OrderRecord;
+import dev.primacy.api.v1.TopologyServiceGrpc;
+import dev.primacy.core.id.Address;
+import dev.primacy.tls.TlsFiles;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Prepares the gRPC server of a manager's {@code api} port. Here are all limits on what its callers
+ * may send. The server audits operators' requests. With TLS, it checks who calls.
+ */
+public final class ApiPort {
+
+  private static final int LONGEST_MESSAGE = 256 * 1024;
+  private static final int CALLS_PER_CONNECTION = 20;
+  private static final int FLOW_CONTROL_WINDOW = 64 * 1024;
+  private static final int HANDSHAKE_SECONDS = 5;
+  private static final int IDLE_MINUTES = 10;
+  private static final int SECONDS_BETWEEN_PINGS = 1;
+  // The port pings a silent caller after a minute, and gRPC waits 20 s for the answer.
+  private static final Duration LONGEST_SILENCE = Duration.ofSeconds(85);
+  static final int THREADS = 2;
+
+  // Of the whole process: a manager that waits for its group has a server of its own before.
+  private static final EventLoopGroup NETWORK =
+      new MultiThreadIoEventLoopGroup(THREADS, threads("api-"), NioIoHandler.newFactory());
+  private static final Executor SUBSCRIBER_CALLS =
+      Executors.newFixedThreadPool(THREADS, threads("topology-call-"));
+
+  private ApiPort() {}
+
+  public static NettyServerBuilder server(ManagerSettings settings, Consumer<OrderRecord> history) {
+    Address address = settings.self().api();
+    return server(new InetSocketAddress(address.host(), address.port()), settings.tls(), history);
+  }
+
+  public static NettyServerBuilder server(
+      InetSocketAddress address, Optional<TlsFiles> tls, Consumer<OrderRecord> history) {
+    NettyServerBuilder builder =
+        new ApiPortLimiter(TopologyPublisher.MOST_SUBSCRIBERS, LONGEST_SILENCE)
+            .addTo(NettyServerBuilder.forAddress(address, ConnectionSecurity.ofManager(tls)))
+            // The same threads accept and serve. So a crowd of new callers waits in the kernel's
+            // queue, and its handshakes take turns with the agents' reports.
+            .bossEventLoopGroup(NETWORK)
+            .workerEventLoopGroup(NETWORK)
+            .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
+            .maxConnectionIdle(IDLE_MINUTES, TimeUnit.MINUTES)
+            // Finds callers whose host is gone.
+            .keepAliveTime(1, TimeUnit.MINUTES)
+            .maxInboundMessageSize(LONGEST_MESSAGE)
+            .maxConcurrentCallsPerConnection(CALLS_PER_CONNECTION)
+            .flowControlWindow(FLOW_CONTROL_WINDOW)
+            .permitKeepAliveTime(SECONDS_BETWEEN_PINGS, TimeUnit.SECONDS)
+            .permitKeepAliveWithoutCalls(true)
+            .callExecutor(ApiPort::executor)
+            // gRPC runs the last interceptor first.
+            .intercept(new RequestAudit(history))
+            .intercept(new ControlCharacterFilter());
+    return tls.isPresent() ? builder.intercept(new CallerCheck()) : builder;
+  }
+
+  /**
+   * An agent's messages are handled on the network thread: none waits for more than a log line, and
+   * waking another thread costs more than a report. Subscribers share a few threads of their own.
+   * Null selects the server's pool.
+   */
+  private static <Q, A> @Nullable Executor executor(ServerCall<Q, A> call, Metadata headers) {
+    return switch (String.valueOf(call.getMethodDescriptor().getServiceName())) {
+      case AgentServiceGrpc.SERVICE_NAME -> Runnable::run;
+      case TopologyServiceGrpc.SERVICE_NAME -> SUBSCRIBER_CALLS;
+      default -> null;
+    };
+  }
+
+  /** Waits until the network threads have done their queued work, and have read their sockets. */
+  public static void awaitNetworkThreads() {
+    Semaphore done = new Semaphore(0);
+    for (EventExecutor thread : NETWORK) {
+      thread.execute(() -> {
+        // Netty reads its sockets before a scheduled task, but not between executed ones.
+        var _ = thread.schedule(() -> done.release(), 0, TimeUnit.SECONDS);
+      });
+    }
+    done.acquireUninterruptibly(THREADS);
+  }
+
+  private static ThreadFactory threads(String prefix) {
+    return Thread.ofPlatform().name(prefix, 0).daemon().factory();
+  }
+}

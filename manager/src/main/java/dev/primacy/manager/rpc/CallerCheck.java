@@ -1,0 +1,104 @@
+package dev.primacy.manager.rpc;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import dev.primacy.api.Refusal;
+import dev.primacy.tls.CertificateHolder;
+import dev.primacy.tls.CertificateRole;
+import dev.primacy.tls.WarningLimit;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.StatusRuntimeException;
+import java.net.InetSocketAddress;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.Optional;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Refuses every call whose rpc does not allow the caller's role. The role comes from the caller's
+ * certificate, so this check is used only with TLS.
+ */
+public final class CallerCheck implements ServerInterceptor {
+
+  private static final Context.Key<CertificateHolder> CALLER = Context.key("caller");
+  private static final Logger LOG = LoggerFactory.getLogger(CallerCheck.class);
+
+  private final Consumer<String> warnings = new WarningLimit(LOG::warn);
+
+  /** Returns the caller of the current call; empty without TLS. */
+  public static Optional<CertificateHolder> caller() {
+    return Optional.ofNullable(CALLER.get());
+  }
+
+  /** Returns the address of the host that calls. */
+  static String host(ServerCall<?, ?> call) {
+    return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
+            instanceof InetSocketAddress caller
+        ? caller.getAddress().getHostAddress()
+        : "an unknown host";
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    String method = call.getMethodDescriptor().getFullMethodName();
+    CertificateHolder caller;
+    try {
+      caller = holder(call);
+    } catch (SSLPeerUnverifiedException | CertificateException e) {
+      return refuse(call, "the caller is unknown: " + e.getMessage());
+    }
+    if (!CallRules.of(call.getMethodDescriptor()).allowed().contains(caller.role())) {
+      return refuse(call, "%s may not call %s".formatted(caller, method));
+    }
+    String name = caller.name() + " at " + host(call);
+    ServerCall.Listener<Q> served =
+        Contexts.interceptCall(Context.current().withValue(CALLER, caller), call, headers, next);
+    return new SimpleForwardingServerCallListener<>(served) {
+      @Override
+      public void onMessage(Q message) {
+        super.onMessage(caller.role() == CertificateRole.OPERATOR ? named(message, name) : message);
+      }
+    };
+  }
+
+  private static CertificateHolder holder(ServerCall<?, ?> call)
+      throws SSLPeerUnverifiedException, CertificateException {
+    SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    if (session == null) {
+      throw new CertificateException("the connection has no TLS");
+    }
+    return CertificateHolder.of((X509Certificate) session.getPeerCertificates()[0]);
+  }
+
+  private <Q, A> ServerCall.Listener<Q> refuse(ServerCall<Q, A> call, String why) {
+    warnings.accept("refused a call from %s: %s".formatted(host(call), why));
+    StatusRuntimeException refusal = Refusal.of(Refusal.Reason.NOT_ALLOWED, why).toException();
+    Metadata trailers = refusal.getTrailers();
+    call.close(refusal.getStatus(), trailers == null ? new Metadata() : trailers);
+    return new ServerCall.Listener<>() {};
+  }
+
+  /** Puts the name in the certificate, and the address, in place of what the request says. */
+  @SuppressWarnings("unchecked") // a message of the same type
+  private static <Q> Q named(Q request, String name) {
+    if (request instanceof Message message) {
+      FieldDescriptor field = message.getDescriptorForType().findFieldByName("requested_by");
+      if (field != null) {
+        return (Q) message.toBuilder().setField(field, name).build();
+      }
+    }
+    return request;
+  }
+}

@@ -1,0 +1,143 @@
+package dev.primacy.manager.rpc;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.OrderRecord;
+import dev.primacy.os.WallClock;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records each request by which an operator may change something: who sent it, from where, and the
+ * answer.
+ *
+ * <p>The manager that the operator calls does this, also if it forwards the request. Only that
+ * manager sees the operator's certificate.
+ */
+final class RequestAudit implements ServerInterceptor {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RequestAudit.class);
+  private static final int LONGEST_TEXT = 300;
+  private static final String UNKNOWN = "outcome unknown: ";
+
+  private final Consumer<OrderRecord> history;
+
+  /**
+   * @param history receives each request with its answer, except dry runs
+   */
+  RequestAudit(Consumer<OrderRecord> history) {
+    this.history = history;
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    if (!CallRules.of(call.getMethodDescriptor()).isAudited()) {
+      return next.startCall(call, headers);
+    }
+    AuditedCall<Q, A> audited = new AuditedCall<>(call);
+    return new SimpleForwardingServerCallListener<>(next.startCall(audited, headers)) {
+      @Override
+      public void onMessage(Q message) {
+        audited.received((Message) message);
+        super.onMessage(message);
+      }
+
+      /** Runs the handler, which answers on this thread. */
+      @Override
+      public void onHalfClose() {
+        try {
+          super.onHalfClose();
+        } finally {
+          audited.ended();
+        }
+      }
+    };
+  }
+
+  private final class AuditedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    private final OrderRecord.Builder record = OrderRecord.newBuilder();
+    private boolean isForHistory;
+
+    AuditedCall(ServerCall<Q, A> call) {
+      super(call);
+      String caller = CallerCheck.caller().map(Object::toString).orElse("somebody");
+      record
+          .setBy(caller + " at " + CallerCheck.host(call))
+          .setAtMillis(WallClock.millis())
+          .setAnswer(UNKNOWN + "the manager failed before it answered");
+    }
+
+    void received(Message request) {
+      isForHistory = !isDryRun(request);
+      record.setCluster(brief(field(request, "cluster").orElse("").toString()));
+      record.setOrder(brief(getMethodDescriptor().getBareMethodName() + arguments(request)));
+      LOG.info("cluster={} {} requests {}", record.getCluster(), record.getBy(), record.getOrder());
+    }
+
+    @Override
+    public void sendMessage(A answer) {
+      record.setAnswer(brief(outcome((Message) answer)));
+      super.sendMessage(answer);
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      if (!status.isOk()) {
+        boolean isRefused =
+            Refusal.in(status.asRuntimeException(trailers))
+                .filter(refusal -> refusal.reason() != Refusal.Reason.OUTCOME_UNKNOWN)
+                .isPresent();
+        record.setAnswer(brief((isRefused ? "refused: " : UNKNOWN) + status.getDescription()));
+      }
+      super.close(status, trailers);
+    }
+
+    void ended() {
+      LOG.info("{} requested {}: {}", record.getBy(), record.getOrder(), record.getAnswer());
+      if (isForHistory) {
+        history.accept(record.build());
+      }
+    }
+  }
+
+  static boolean isDryRun(Message request) {
+    return field(request, "dry_run").orElse(false).equals(true);
+  }
+
+  private static String outcome(Message answer) {
+    return field(answer, "operation")
+        .map(number -> number.equals(0L) ? "nothing was begun" : "begun as operation " + number)
+        .orElseGet(() -> "answered" + arguments(answer));
+  }
+
+  private static Optional<Object> field(Message message, String name) {
+    return Optional.ofNullable(message.getDescriptorForType().findFieldByName(name))
+        .map(message::getField);
+  }
+
+  /** Returns the plain fields that are set, except those that the record has anyway. */
+  private static String arguments(Message message) {
+    return message.getAllFields().entrySet().stream()
+        .filter(field -> field.getKey().getType() != FieldDescriptor.Type.MESSAGE)
+        .filter(field -> !Set.of("cluster", "requested_by").contains(field.getKey().getName()))
+        .map(field -> " " + field.getKey().getName() + "=" + field.getValue())
+        .collect(Collectors.joining());
+  }
+
+  private static String brief(String text) {
+    return text.substring(0, Math.min(text.length(), LONGEST_TEXT));
+  }
+}

@@ -1,0 +1,236 @@
+package dev.primacy.manager.topology;
+
+import dev.primacy.manager.control.UnknownClusterRefusal;
+import dev.primacy.manager.config.OtherManagers;
+import dev.primacy.api.v1.GetTopologyRequest;
+import dev.primacy.api.v1.GetTopologyResponse;
+import dev.primacy.api.v1.TopologyHeartbeat;
+import dev.primacy.api.v1.TopologyPoint;
+import dev.primacy.api.v1.TopologyServiceGrpc;
+import dev.primacy.api.v1.WatchTopologyRequest;
+import dev.primacy.api.v1.WatchTopologyResponse;
+import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.cluster.ClusterTopology;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.Names;
+import dev.primacy.core.control.PublishedTopologies;
+import dev.primacy.core.control.TopologyBuilder;
+import dev.primacy.core.control.TopologySubscriber;
+import dev.primacy.manager.control.ControlLoop.Snapshot;
+import dev.primacy.wire.TopologyMapper;
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+
+/**
+ * Sends the topology to subscribers. Every manager does this, with or without a leader.
+ *
+ * <p>The {@link TopologySender} sends the updates, to each subscriber only as fast as it reads. So
+ * the control thread never waits for a subscriber.
+ */
+public final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBase
+    implements AutoCloseable {
+
+  /** So two managers can serve 10,000. */
+  public static final int MOST_SUBSCRIBERS = 6000;
+
+  private static final long HEARTBEAT_MILLIS = 1000;
+  private static final int UNKNOWN_CLUSTERS = 16;
+  // The manager must remember each cluster in which a subscriber is ahead of it.
+  private static final int MOST_CLUSTERS_AHEAD = 32;
+
+  private final ManagerId self;
+  private final Supplier<LogStatus> log;
+  private final ConcurrentSkipListMap<ClusterId, ClusterTopology> topologies =
+      new ConcurrentSkipListMap<>();
+  // What subscribers are sent. It takes the newest lag from the topologies with each heartbeat.
+  private final AtomicReference<PublishedTopologies> offered =
+      new AtomicReference<>(PublishedTopologies.NONE);
+  private final TopologySender sender;
+  private final int mostSubscribers;
+  private final Semaphore room;
+  // Ratis may be slow to tell its status, and the sender must not wait for it.
+  private final ScheduledExecutorService heartbeats =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().name("topology").daemon().factory());
+
+  /**
+   * @param awaitNetwork waits until the network threads have caught up
+   */
+  public TopologyPublisher(
+      ManagerId self, Supplier<LogStatus> log, int mostSubscribers, Runnable awaitNetwork) {
+    this.self = self;
+    this.log = log;
+    this.mostSubscribers = mostSubscribers;
+    room = new Semaphore(mostSubscribers);
+    sender = new TopologySender(offered::get, awaitNetwork);
+    var _ =
+        heartbeats.scheduleWithFixedDelay(
+            this::beat, HEARTBEAT_MILLIS, HEARTBEAT_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  /** Takes the newest state of a cluster. */
+  public void published(Snapshot snapshot) {
+    if (snapshot.view().isSuperseded()) {
+      withdraw(snapshot.view().state().id());
+    } else {
+      publish(TopologyBuilder.of(snapshot.view()));
+    }
+  }
+
+  /** A change of the lag alone waits for a heartbeat. */
+  void publish(ClusterTopology topology) {
+    ClusterTopology before = topologies.put(topology.cluster(), topology);
+    if (before == null || !before.equalsButForLag(topology)) {
+      offered.updateAndGet(all -> all.with(List.of(topology)));
+      sender.changed();
+    }
+  }
+
+  /**
+   * Stops publishing a cluster that is gone, or that other managers have taken over. Its
+   * subscribers are disconnected, so that they look for another manager.
+   */
+  public void withdraw(ClusterId cluster) {
+    if (topologies.remove(cluster) != null) {
+      offered.updateAndGet(all -> all.without(cluster));
+      sender.disconnect(cluster, unknown(cluster.name()));
+    }
+  }
+
+  @Override
+  public void get(GetTopologyRequest request, StreamObserver<GetTopologyResponse> answer) {
+    if (!request.getCluster().isEmpty() && find(request.getCluster()).isEmpty()) {
+      answer.onError(unknown(request.getCluster()));
+      return;
+    }
+    GetTopologyResponse.Builder response =
+        GetTopologyResponse.newBuilder().setRevision(revision(log.get())).setManager(self.name());
+    topologies.forEach((id, topology) -> {
+      if (request.getCluster().isEmpty() || request.getCluster().equals(id.name())) {
+        response.addClusters(TopologyMapper.of(topology));
+      }
+    });
+    answer.onNext(response.build());
+    answer.onCompleted();
+  }
+
+  @Override
+  public void watch(WatchTopologyRequest request, StreamObserver<WatchTopologyResponse> answer) {
+    if (!request.getCluster().isEmpty() && find(request.getCluster()).isEmpty()) {
+      answer.onError(unknown(request.getCluster()));
+      return;
+    }
+    TopologySubscriber feed = feed(request);
+    if (feed.ahead().size() > MOST_CLUSTERS_AHEAD) {
+      answer.onError(
+          Status.UNAVAILABLE
+              .withDescription(
+                  "manager %s is behind this subscriber in %d clusters; use another manager"
+                      .formatted(self, feed.ahead().size()))
+              .asException());
+      return;
+    }
+    LogStatus status = log.get();
+    if (!room.tryAcquire()) {
+      answer.onError(
+          Status.RESOURCE_EXHAUSTED
+              .withDescription(
+                  "manager %s has %d subscribers already; use another manager"
+                      .formatted(self, mostSubscribers))
+              .asException());
+      return;
+    }
+    sender.add(
+        (ServerCallStreamObserver<WatchTopologyResponse>) answer,
+        feed,
+        heartbeat(status),
+        room::release);
+    // The cluster may have been withdrawn since the check above.
+    feed.only()
+        .filter(cluster -> !topologies.containsKey(cluster))
+        .ifPresent(cluster -> sender.disconnect(cluster, unknown(cluster.name())));
+  }
+
+  /**
+   * Returns how far this manager has come. After a recovery from the agents' records, the revisions
+   * of a cluster are higher than all indices of the new log.
+   */
+  private long revision(LogStatus status) {
+    return topologies.values().stream()
+        .mapToLong(ClusterTopology::revision)
+        .reduce(status.applied(), Math::max);
+  }
+
+  public int subscribers() {
+    return mostSubscribers - room.availablePermits();
+  }
+
+  @Override
+  public void close() {
+    heartbeats.shutdownNow();
+    sender.close();
+  }
+
+  private void beat() {
+    TopologyHeartbeat heartbeat = heartbeat(log.get());
+    offered.updateAndGet(all -> all.with(topologies.values()));
+    sender.beat(heartbeat);
+  }
+
+  private TopologyHeartbeat heartbeat(LogStatus status) {
+    return TopologyHeartbeat.newBuilder()
+        .addAllManagers(status.hasCommittedMembers() ? OtherManagers.addresses(status) : List.of())
+        .setRevision(revision(status))
+        .setManager(self.name())
+        .setHasLeader(status.leader().isPresent())
+        .build();
+  }
+
+  private Optional<ClusterTopology> find(String cluster) {
+    return Names.isName(cluster)
+        ? Optional.ofNullable(topologies.get(new ClusterId(cluster)))
+        : Optional.empty();
+  }
+
+  private RuntimeException unknown(String cluster) {
+    return UnknownClusterRefusal.named(cluster, topologies.keySet()).toException();
+  }
+
+  private TopologySubscriber feed(WatchTopologyRequest request) {
+    SortedMap<ClusterId, ClusterTopology.Point> seen = new TreeMap<>();
+    int unknown = 0;
+    for (TopologyPoint point : request.getSeenList()) {
+      String name = point.getCluster();
+      boolean isWanted = request.getCluster().isEmpty() || request.getCluster().equals(name);
+      if (!isWanted || !Names.isName(name) || point.getEpoch() < 0) {
+        continue;
+      }
+      // A request may name thousands of clusters that do not exist.
+      if (find(name).isPresent() || ++unknown <= UNKNOWN_CLUSTERS) {
+        seen.put(
+            new ClusterId(point.getCluster()),
+            new ClusterTopology.Point(new Epoch(point.getEpoch()), point.getRevision()));
+      }
+    }
+    return TopologySubscriber.of(
+        request.getCluster().isEmpty()
+            ? Optional.empty()
+            : Optional.of(new ClusterId(request.getCluster())),
+        seen,
+        offered.get());
+  }
+}

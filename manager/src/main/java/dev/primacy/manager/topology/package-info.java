@@ -1,0 +1,5 @@
+/** Publishes the topology to subscribers. */
+@NullMarked
+package dev.primacy.manager.topology;
+
+import org.jspecify.annotations.NullMarked;

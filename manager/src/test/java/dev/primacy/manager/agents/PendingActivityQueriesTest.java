@@ -1,0 +1,69 @@
+package dev.primacy.manager.agents;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.api.v1.ActivityFound;
+import dev.primacy.api.v1.ManagerMessage;
+import dev.primacy.api.v1.ServerActivity;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.NodeId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Tests that only the agent that was asked can answer. */
+final class PendingActivityQueriesTest {
+
+  private static final ClusterId ORDERS = new ClusterId("orders");
+  private static final NodeId A = new NodeId("a");
+  private static final NodeId B = new NodeId("b");
+  private static final ServerActivity BACKUP = ServerActivity.newBuilder().setBackups(1).build();
+
+  private PendingActivityQueries inspections = new PendingActivityQueries((_, _) -> {});
+
+  private void answer(NodeId by, ManagerMessage question, Optional<ServerActivity> found) {
+    ActivityFound.Builder answer =
+        ActivityFound.newBuilder().setQuestion(question.getInspect().getQuestion());
+    found.ifPresent(answer::setFound);
+    inspections.answered(new AgentStreams.Key(ORDERS, by), answer.build());
+  }
+
+  @Test
+  void eachAnswerStandsInItsPlace() {
+    inspections =
+        new PendingActivityQueries((node, question) ->
+            answer(
+                node.node(),
+                question,
+                Optional.of(node.node().equals(A) ? BACKUP : ServerActivity.getDefaultInstance())));
+    assertThat(inspections.of(ORDERS, List.of(A, B)))
+        .containsExactly(Optional.of(BACKUP), Optional.of(ServerActivity.getDefaultInstance()));
+  }
+
+  @Test
+  void nobodyAnswersForAnother() {
+    inspections =
+        new PendingActivityQueries((_, question) -> {
+          answer(B, question, Optional.of(ServerActivity.getDefaultInstance()));
+          answer(A, question, Optional.of(BACKUP));
+        });
+    assertThat(inspections.of(ORDERS, List.of(A))).containsExactly(Optional.of(BACKUP));
+  }
+
+  @Test
+  void anAgentThatCouldNotFindOutIsNotWaitedFor() {
+    inspections =
+        new PendingActivityQueries(
+            (node, question) -> answer(node.node(), question, Optional.empty()));
+    long began = System.nanoTime();
+    assertThat(inspections.of(ORDERS, List.of(A))).containsExactly(Optional.empty());
+    assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(QuestionsToAgents.PATIENCE);
+  }
+
+  @Test
+  void whoeverSaysNothingIsGivenUp() {
+    assertThat(inspections.of(ORDERS, List.of(A, B)))
+        .containsExactly(Optional.empty(), Optional.empty());
+  }
+}

@@ -1,0 +1,57 @@
+package dev.primacy.manager.agents;
+
+import dev.primacy.manager.rpc.LoopbackServer;
+import dev.primacy.manager.control.ControlLoop;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.api.v1.PoolerInstruction;
+import dev.primacy.api.v1.PoolerReport;
+import dev.primacy.api.v1.PoolerServiceGrpc;
+import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.control.ControllerInput;
+import dev.primacy.core.view.PoolerPause;
+import dev.primacy.core.given.ClusterBuilder;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.stub.BlockingClientCall;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+final class PoolerStreamsTest {
+  @Test
+  void anAdapterWhoseStreamHasEndedHasNotPaused() throws Exception {
+    ControlLoop.Snapshot snapshot =
+        new ControlLoop.Snapshot(
+            ClusterBuilder.aCluster().withPrimary("a").view(), Optional.empty());
+    ClusterId cluster = snapshot.view().state().id();
+    List<ControllerInput> inputs = new ArrayList<>();
+    PoolerStreams streams =
+        new PoolerStreams(
+            () -> new TreeMap<>(Map.of(cluster, snapshot)),
+            () ->
+                new LogStatus(
+                    LogStatus.Role.FOLLOWER, 1, Optional.empty(), 1, 1, List.of(), -1, true),
+            (_, input) -> inputs.add(input));
+    try (LoopbackServer server = new LoopbackServer(streams)) {
+      ManagedChannel channel =
+          Grpc.newChannelBuilder("127.0.0.1:" + server.port(), InsecureChannelCredentials.create())
+              .build();
+      BlockingClientCall<PoolerReport, PoolerInstruction> adapter =
+          PoolerServiceGrpc.newBlockingV2Stub(channel).follow();
+      adapter.write(PoolerReport.newBuilder().setCluster(cluster.name()).build());
+      adapter.halfClose();
+      assertThat(adapter.read(1, TimeUnit.MINUTES)).as("the end of the stream").isNull();
+
+      streams.published(snapshot);
+      channel.shutdownNow();
+    }
+    assertThat(inputs).containsExactly(new ControllerInput.PoolersChanged(new PoolerPause(0, 0)));
+  }
+}

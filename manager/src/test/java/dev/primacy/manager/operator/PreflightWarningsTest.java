@@ -1,0 +1,191 @@
+package dev.primacy.manager.operator;
+
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_ARCHIVER_BEHIND;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_BACKUP_RUNNING;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_COLLATIONS_DIFFER;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_LONG_TRANSACTIONS;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_MISSING_EVERYWHERE;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_MISSING_ON_HOST;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_NOT_INSPECTED;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_PREPARED_TRANSACTIONS;
+import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_SLOTS_LOST;
+import static dev.primacy.manager.operator.PreflightWarnings.warning;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.api.v1.PreflightWarning;
+import dev.primacy.api.v1.PreflightWarningKind;
+import dev.primacy.api.v1.ServerActivity;
+import dev.primacy.api.v1.ServerInventory;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.manager.operator.PreflightWarnings.Inspected;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+final class PreflightWarningsTest {
+  private static final ServerActivity QUIET = ServerActivity.getDefaultInstance();
+
+  private static List<PreflightWarning> warnings(ServerActivity primary, ServerActivity target) {
+    return PreflightWarnings.ofSwitchover(
+        new Inspected(new NodeId("a"), Optional.of(primary)),
+        new Inspected(new NodeId("b"), Optional.of(target)));
+  }
+
+  private static void says(
+      ServerActivity primary, ServerActivity target, PreflightWarningKind kind, String words) {
+    assertThat(warnings(primary, target)).containsExactly(warning(kind, words));
+  }
+
+  private static ServerActivity archiver(long unarchived, boolean fails) {
+    return ServerActivity.newBuilder().setUnarchived(unarchived).setArchiverFails(fails).build();
+  }
+
+  private static ServerActivity burdened(long old, Duration oldest, long prepared, long backups) {
+    return ServerActivity.newBuilder()
+        .setLongTransactions(old)
+        .setOldestTransactionMillis(oldest.toMillis())
+        .setPreparedTransactions(prepared)
+        .setBackups(backups)
+        .build();
+  }
+
+  private static ServerActivity with(Map<String, String> collations, List<String> slots) {
+    return ServerActivity.newBuilder()
+        .putAllCollations(collations)
+        .addAllReplicationSlots(slots)
+        .build();
+  }
+
+  @Test
+  void aQuietPrimaryIsMovedWithoutAWord() {
+    assertThat(warnings(QUIET, QUIET)).isEmpty();
+    assertThat(warnings(archiver(1, false), QUIET)).isEmpty();
+  }
+
+  @Test
+  void whatGoesOnAtTheTargetIsNobodysLoss() {
+    assertThat(warnings(QUIET, burdened(1, Duration.ofHours(1), 1, 1))).isEmpty();
+    assertThat(warnings(QUIET, archiver(9, true))).isEmpty();
+    assertThat(warnings(QUIET, with(Map.of("x", "2.31"), List.of("cdc")))).isEmpty();
+  }
+
+  @Test
+  void theStopWaitsForTheArchiver() {
+    says(
+        archiver(12, false),
+        QUIET,
+        PREFLIGHT_WARNING_KIND_ARCHIVER_BEHIND,
+        "a can stop only when 12 more WAL files are archived");
+    says(
+        archiver(1, true),
+        QUIET,
+        PREFLIGHT_WARNING_KIND_ARCHIVER_BEHIND,
+        "a can stop only when 1 more WAL files are archived, but its archiver fails");
+  }
+
+  @Test
+  void longTransactionsAreCounted() {
+    says(
+        burdened(3, Duration.ofSeconds(754), 0, 0),
+        QUIET,
+        PREFLIGHT_WARNING_KIND_LONG_TRANSACTIONS,
+        "3 transactions are older than 60 s (the oldest: 12 min) and will be cancelled");
+  }
+
+  @Test
+  void preparedTransactionsMoveAlong() {
+    says(
+        burdened(0, Duration.ZERO, 2, 0),
+        QUIET,
+        PREFLIGHT_WARNING_KIND_PREPARED_TRANSACTIONS,
+        "2 prepared transactions keep their locks; finish them on the new primary");
+  }
+
+  @Test
+  void aBackupIsBrokenOff() {
+    says(
+        burdened(0, Duration.ZERO, 0, 1),
+        QUIET,
+        PREFLIGHT_WARNING_KIND_BACKUP_RUNNING,
+        "1 running base backups of a will be aborted");
+  }
+
+  @Test
+  void anotherLibraryMaySortTextInAnotherWay() {
+    says(
+        with(Map.of("app", "2.36", "old", "2.36", "gone", "2.36"), List.of()),
+        with(Map.of("app", "2.31", "old", "2.36"), List.of()),
+        PREFLIGHT_WARNING_KIND_COLLATIONS_DIFFER,
+        "b has another collation version in app (2.31 instead of 2.36), so indexes on"
+            + " text may be wrong there");
+  }
+
+  @Test
+  void replicationSlotsThatTheTargetLacksAreLost() {
+    says(
+        with(Map.of(), List.of("cdc", "kept", "search")),
+        with(Map.of(), List.of("kept")),
+        PREFLIGHT_WARNING_KIND_SLOTS_LOST,
+        "b lacks the replication slots cdc, search, so their readers must set up replication again");
+  }
+
+  @Test
+  void whoeverDoesNotAnswerIsNamedAndTheOtherOneIsToldOf() {
+    Optional<ServerActivity> found = Optional.of(burdened(0, Duration.ZERO, 0, 1));
+    assertThat(
+            PreflightWarnings.ofSwitchover(
+                new Inspected(new NodeId("a"), found),
+                new Inspected(new NodeId("b"), Optional.empty())))
+        .extracting(PreflightWarning::getKind)
+        .containsExactly(
+            PREFLIGHT_WARNING_KIND_NOT_INSPECTED, PREFLIGHT_WARNING_KIND_BACKUP_RUNNING);
+  }
+
+  private static Inspected node(String name, String ssl, String rule, String... missing) {
+    var found =
+        ServerInventory.newBuilder()
+            .addAllMissing(List.of(missing))
+            .putSettings("ssl", ssl)
+            .addClientRules(rule);
+    return new Inspected(
+        new NodeId(name), Optional.of(ServerActivity.newBuilder().setInventory(found).build()));
+  }
+
+  @Test
+  void aMissingLibraryCountsAgainstAHostOnlyIfAnotherHasIt() {
+    Inspected lacking = node("b", "on", "all", "the library postgis");
+    assertThat(PreflightWarnings.ofSwitchover(node("a", "on", "all"), lacking))
+        .extracting(PreflightWarning::getKind)
+        .containsExactly(PREFLIGHT_WARNING_KIND_MISSING_ON_HOST);
+    assertThat(PreflightWarnings.ofSwitchover(lacking, node("a", "on", "all")))
+        .extracting(PreflightWarning::getKind)
+        .containsExactly(PREFLIGHT_WARNING_KIND_MISSING_ON_HOST);
+    assertThat(
+            PreflightWarnings.ofSwitchover(node("a", "on", "all", "the library postgis"), lacking))
+        .extracting(PreflightWarning::getKind)
+        .containsOnly(PREFLIGHT_WARNING_KIND_MISSING_EVERYWHERE);
+  }
+
+  @Test
+  void namesSettingsAndClientRulesThatDiffer() {
+    assertThat(
+            PreflightWarnings.ofSwitchover(
+                node("a", "on", "host shop"), node("b", "off", "host crm")))
+        .extracting(PreflightWarning::getFound)
+        .satisfiesExactly(
+            ssl -> assertThat(ssl).startsWith("ssl is 'off' on b, but 'on' on the primary a"),
+            rule -> assertThat(rule).startsWith("b lacks client rules").endsWith("host shop"));
+  }
+
+  @Test
+  void aLatePrimaryDoesNotExcuseAStandby() {
+    Inspected late = new Inspected(new NodeId("a"), Optional.empty());
+
+    assertThat(PreflightWarnings.ofSwitchover(late, node("b", "on", "all", "a locale")))
+        .extracting(PreflightWarning::getKind)
+        .containsExactly(
+            PREFLIGHT_WARNING_KIND_NOT_INSPECTED, PREFLIGHT_WARNING_KIND_MISSING_ON_HOST);
+  }
+}

@@ -1,0 +1,96 @@
+package dev.primacy.manager.operator;
+
+import dev.primacy.manager.control.FakeLog;
+import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.api.v1.PreflightWarning;
+import dev.primacy.api.v1.PreflightWarningKind;
+import dev.primacy.api.v1.ServerActivity;
+import dev.primacy.api.v1.SwitchoverCheck;
+import dev.primacy.api.v1.SwitchoverRequest;
+import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.observation.ProbeResult.Answer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Tests the warnings before a switchover, and that an order does not wait for them. */
+final class SwitchoverHandlerTest {
+
+  private static final ServerActivity BACKUP = ServerActivity.newBuilder().setBackups(1).build();
+
+  private final ClusterBuilder cluster =
+      aCluster().withPrimary("a").withStandby("b").withStandby("c");
+  private final List<NodeId> asked = new ArrayList<>();
+  private List<Optional<ServerActivity>> found =
+      List.of(Optional.of(BACKUP), Optional.of(ServerActivity.getDefaultInstance()));
+
+  private Answer connection = Answer.ANSWERED;
+
+  private final SwitchoverHandler desk =
+      new SwitchoverHandler(
+          FakeLog.applyingTo(cluster),
+          (_, nodes) -> {
+            asked.addAll(nodes);
+            return found;
+          },
+          _ -> Map.of(),
+          (_, standby, node, _) ->
+              cluster.given(v -> v.asked(node.name(), standby.name(), connection)),
+          _ -> List.of());
+
+  private SwitchoverResponse order(boolean dryRun) {
+    return desk.handle(
+        SwitchoverRequest.newBuilder()
+            .setCluster("orders")
+            .setTo("b")
+            .setDryRun(dryRun)
+            .setRequestedBy("ada")
+            .build());
+  }
+
+  @Test
+  void aDryRunTellsWhatTheMoveCosts() {
+    SwitchoverResponse answer = order(true);
+    assertThat(answer.getWarningsList())
+        .extracting(PreflightWarning::getKind)
+        .containsExactly(PreflightWarningKind.PREFLIGHT_WARNING_KIND_BACKUP_RUNNING);
+    assertThat(answer.getOperation()).isZero();
+    assertThat(asked).containsExactly(new NodeId("a"), new NodeId("b"));
+  }
+
+  @Test
+  void aWarningStandsInNobodysWayAndAnOrderWaitsForNoAnswer() {
+    assertThat(order(false).getOperation()).isPositive();
+    assertThat(asked).isEmpty();
+  }
+
+  @Test
+  void aTargetToWhichOthersCannotConnectIsRefused() {
+    connection = Answer.TIMED_OUT;
+    SwitchoverResponse answer = order(false);
+    assertThat(answer.getOperation()).isZero();
+    assertThat(answer.getFindingsList())
+        .filteredOn(finding -> !finding.getPassed())
+        .singleElement()
+        .satisfies(finding -> {
+          assertThat(finding.getCheck()).isEqualTo(SwitchoverCheck.SWITCHOVER_CHECK_TARGET_REACHED);
+          assertThat(finding.getFound()).startsWith("a, c cannot connect to its PostgreSQL");
+        });
+  }
+
+  @Test
+  void whoeverDoesNotAnswerIsAWarning() {
+    found = List.of(Optional.empty(), Optional.empty());
+    assertThat(order(true).getWarningsList())
+        .extracting(PreflightWarning::getKind)
+        .containsExactly(
+            PreflightWarningKind.PREFLIGHT_WARNING_KIND_NOT_INSPECTED,
+            PreflightWarningKind.PREFLIGHT_WARNING_KIND_NOT_INSPECTED);
+  }
+}

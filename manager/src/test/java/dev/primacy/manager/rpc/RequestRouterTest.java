@@ -1,0 +1,222 @@
+package dev.primacy.manager.rpc;
+
+import dev.primacy.manager.control.FakeLog;
+import dev.primacy.manager.group.PeerService;
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.peers.JoinedGroup;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.peers.PeerManagers;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.primacy.api.ConnectionSecurity;
+import dev.primacy.api.Refusal;
+import dev.primacy.api.Refusal.Reason;
+import dev.primacy.api.v1.OperatorServiceGrpc;
+import dev.primacy.api.v1.OrderRecord;
+import dev.primacy.api.v1.SwitchoverRequest;
+import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.consensus.LogStatus;
+import dev.primacy.consensus.Member;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.tls.CertificateHolder;
+import dev.primacy.tls.CertificateRole;
+import dev.primacy.tls.TestCa;
+import dev.primacy.tls.TlsFiles;
+import io.grpc.Context;
+import io.grpc.ManagedChannel;
+import io.grpc.Server;
+import io.grpc.ServiceDescriptor;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Sends an operator's requests to a follower, over real connections with TLS. */
+final class RequestRouterTest {
+
+  private static final ManagerId FOLLOWER = new ManagerId("m1");
+  private static final ManagerId LEADER = new ManagerId("m2");
+  private static final int CLOSED_PORT = 1;
+
+  @TempDir static Path directory;
+
+  private final BlockingQueue<OrderRecord> audit = new LinkedBlockingQueue<>();
+  private final AtomicInteger runs = new AtomicInteger();
+  private final List<Runnable> cleanUps = new ArrayList<>();
+  private volatile LogStatus leadersView = status(LogStatus.Role.LEADER, LEADER);
+  private volatile Runnable inHandler = () -> {};
+  private Server leader;
+  private ManagedChannel operator;
+
+  @BeforeAll
+  static void issueCertificates() throws IOException {
+    TestCa ca = TestCa.create(directory);
+    ca.issue(new CertificateHolder(CertificateRole.MANAGER, "m"), 1);
+    ca.issue(new CertificateHolder(CertificateRole.OPERATOR, "ada"), 1);
+  }
+
+  @BeforeEach
+  void start() throws IOException {
+    leader = manager(LEADER, () -> leadersView, CLOSED_PORT);
+    connectToFollower(leader.getPort());
+  }
+
+  private void connectToFollower(int leadersPort) throws IOException {
+    Server follower = manager(FOLLOWER, () -> status(LogStatus.Role.FOLLOWER, LEADER), leadersPort);
+    operator =
+        NettyChannelBuilder.forAddress(
+                "127.0.0.1",
+                follower.getPort(),
+                ConnectionSecurity.toManager(tls(CertificateRole.OPERATOR)))
+            .build();
+    cleanUps.add(operator::shutdownNow);
+  }
+
+  @AfterEach
+  void stop() {
+    cleanUps.forEach(Runnable::run);
+  }
+
+  @Test
+  void theLeaderServesTheRequestUnderTheOperatorsName() throws InterruptedException {
+    assertThat(switchover().getFrom()).isEqualTo("m2 for ada at 127.0.0.1");
+
+    assertThat(audited())
+        .extracting(
+            OrderRecord::getBy,
+            OrderRecord::getCluster,
+            OrderRecord::getOrder,
+            OrderRecord::getAnswer)
+        .containsExactly(
+            "operator ada at 127.0.0.1", "orders", "Switchover to=b", "begun as operation 7");
+    assertThat(audit).isEmpty();
+  }
+
+  @Test
+  void aForwardedRequestIsNotForwardedAgain() throws InterruptedException {
+    leadersView = status(LogStatus.Role.FOLLOWER, FOLLOWER);
+
+    assertEnds(Reason.NOT_LEADER, "refused: m1 is the leader");
+    assertThat(runs).hasValue(0);
+  }
+
+  @Test
+  void aLeaderThatEndsBeforeItAnswersLeavesTheOutcomeUnknown() throws InterruptedException {
+    inHandler =
+        () -> {
+          CompletableFuture<Boolean> disconnected = new CompletableFuture<>();
+          Context.current().addListener(_ -> disconnected.complete(true), Runnable::run);
+          leader.shutdownNow();
+          disconnected.join();
+        };
+
+    assertEnds(Reason.OUTCOME_UNKNOWN, "outcome unknown: the leader m2 did not answer");
+    assertThat(runs).hasValue(1);
+  }
+
+  @Test
+  void aLeaderThatWasDownHasDoneNothing() throws IOException, InterruptedException {
+    connectToFollower(CLOSED_PORT);
+
+    assertEnds(Reason.NO_LEADER, "refused: the leader m2 does not answer");
+  }
+
+  @Test
+  void aHandlerRunsAgainWhileTheClusterChangesButNotForever() throws InterruptedException {
+    inHandler =
+        () -> {
+          throw new ReplicatedClusters.ChangedMeanwhileException();
+        };
+
+    assertEnds(Reason.STALE, "refused: the cluster kept changing");
+    assertThat(runs).hasValue(5);
+  }
+
+  private void assertEnds(Reason reason, String inAudit) throws InterruptedException {
+    assertThat(Refusal.in(catchThrowable(this::switchover))).map(Refusal::reason).contains(reason);
+    assertThat(audited().getAnswer()).startsWith(inAudit);
+  }
+
+  private OrderRecord audited() throws InterruptedException {
+    return Objects.requireNonNull(audit.poll(1, TimeUnit.MINUTES));
+  }
+
+  private SwitchoverResponse switchover() {
+    return OperatorServiceGrpc.newBlockingStub(operator)
+        .switchover(SwitchoverRequest.newBuilder().setCluster("orders").setTo("b").build());
+  }
+
+  /**
+   * Starts a manager's port that serves only switchovers. It expects the other manager at {@code
+   * otherPort}.
+   */
+  private Server manager(ManagerId id, Supplier<LogStatus> group, int otherPort)
+      throws IOException {
+    Address other = new Address("127.0.0.1", otherPort);
+    var all =
+        Stream.of(FOLLOWER, LEADER)
+            .map(each -> new ManagerSettings.Peer(each, other, other, other))
+            .toList();
+    var settings = new ManagerSettings(id, directory, all, tls(CertificateRole.MANAGER));
+    var peers = new PeerManagers(settings);
+    var router = new RequestRouter(id, group, peers);
+    var method = OperatorServiceGrpc.getSwitchoverMethod();
+    router.add(
+        method,
+        request -> {
+          runs.incrementAndGet();
+          inHandler.run();
+          return SwitchoverResponse.newBuilder()
+              .setOperation(7)
+              .setFrom(id + " for " + request.getRequestedBy())
+              .build();
+        });
+    var joined =
+        new JoinedGroup(
+            new FakeLog(),
+            new Member(id, 1, other.toString(), other.toString()),
+            new UUID(0, 0),
+            List.of());
+    Server server =
+        ApiPort.server(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                settings.tls(),
+                audit::add)
+            .addService(
+                router.service(new ServiceDescriptor(OperatorServiceGrpc.SERVICE_NAME, method)))
+            .addService(new PeerService(settings, joined, group, (_, _) -> {}, router, () -> {}))
+            .build()
+            .start();
+    cleanUps.add(peers::close);
+    cleanUps.add(server::shutdownNow);
+    return server;
+  }
+
+  private static Optional<TlsFiles> tls(CertificateRole role) throws IOException {
+    return Optional.of(TlsFiles.open(directory, role, _ -> {}));
+  }
+
+  private static LogStatus status(LogStatus.Role role, ManagerId leader) {
+    return new LogStatus(role, 1, Optional.of(leader), 0, 0, List.of(), -1, true);
+  }
+}

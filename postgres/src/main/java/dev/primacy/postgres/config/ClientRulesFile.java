@@ -1,0 +1,102 @@
+package dev.primacy.postgres.config;
+
+import dev.primacy.postgres.session.SuperuserSession;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREADABLE_RULE;
+
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.os.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Keeps Primacy's part of a running server's {@code pg_hba.conf} up to date. The server checks new
+ * rules before they stay: with an unreadable rule in this file it would not start again.
+ */
+public final class ClientRulesFile {
+
+  private static final String BEGIN =
+      "# BEGIN: Primacy writes these rules from this host's file (agent.postgres.hba)";
+  private static final String END =
+      "# END: Primacy keeps the lines below this mark, and above the first one";
+
+  private static final String ERRORS =
+      "select line_number, error from pg_hba_file_rules where error is not null order by 1";
+
+  private String refused = "";
+  private List<ServerFinding> errors = List.of();
+
+  /** Updates the file. Returns whether the server has to load it. */
+  public boolean refresh(SuperuserSession session, LocalServerSettings config)
+      throws SQLException, IOException {
+    Path file = config.hbaFile();
+    String before = DurableFiles.read(file).orElse("");
+    String wanted = withRules(new HostOwnedFiles(config).clientRules(), before);
+    // A reload may make a refused rule valid: hostssl needs ssl = on.
+    String attempt =
+        session.one("select pg_conf_load_time()::text", row -> row.getString(1)) + wanted;
+    if (attempt.equals(refused)) {
+      return false;
+    }
+    refused = "";
+    boolean changed = DurableFiles.ensure(file, wanted);
+    try {
+      errors = errors(session, wanted);
+    } catch (SQLException e) {
+      DurableFiles.ensure(file, before); // unchecked rules must not stay: the next start might fail
+      throw e;
+    }
+    if (changed && !errors.isEmpty()) {
+      refused = attempt;
+      DurableFiles.ensure(file, before);
+    }
+    return changed && errors.isEmpty();
+  }
+
+  private static List<ServerFinding> errors(SuperuserSession session, String text)
+      throws SQLException {
+    List<String> lines = text.lines().toList();
+    return session.query(
+        ERRORS,
+        row ->
+            ServerFinding.newBuilder()
+                .setKind(SERVER_FINDING_KIND_UNREADABLE_RULE)
+                .setOther(lines.get(row.getInt(1) - 1))
+                .setCause(row.getString(2))
+                .build());
+  }
+
+  /** Returns the rules that the server cannot read. */
+  public List<ServerFinding> errors() {
+    return errors;
+  }
+
+  /**
+   * Returns the file's content with Primacy's {@code own} rules between two marks. All other lines
+   * belong to the people who added them, and stay as they are.
+   */
+  static String withRules(List<String> own, String present) {
+    List<String> lines = present.lines().toList();
+    int begin = lines.indexOf(BEGIN);
+    int end = lines.indexOf(END);
+    List<String> result = new ArrayList<>();
+    if (begin >= 0 && begin < end) {
+      result.addAll(lines.subList(0, begin));
+      addOwn(own, result);
+      result.addAll(lines.subList(end + 1, lines.size()));
+    } else {
+      addOwn(own, result);
+      lines.stream().filter(line -> !result.contains(line)).forEach(result::add);
+    }
+    return String.join("\n", result) + "\n";
+  }
+
+  private static void addOwn(List<String> own, List<String> lines) {
+    lines.add(BEGIN);
+    lines.addAll(own);
+    lines.add(END);
+  }
+}

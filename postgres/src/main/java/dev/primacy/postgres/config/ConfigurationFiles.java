@@ -1,0 +1,200 @@
+package dev.primacy.postgres.config;
+
+import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_PREVENTS_START;
+
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.os.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Reads {@code postgresql.conf}, the files that it includes, and {@code postgresql.auto.conf}.
+ * PostgreSQL tells the file and line of a setting only while it runs. Files that cannot be read are
+ * left out: the server names them when it starts.
+ */
+public final class ConfigurationFiles {
+
+  private static final int DEEPEST_INCLUDE = 10; // as in PostgreSQL
+  private static final String DATA_DIRECTORY = "data_directory";
+
+  private final LocalServerSettings config;
+  private final Path directory;
+  private final List<Line> lines = new ArrayList<>();
+  private final List<Path> included = new ArrayList<>();
+
+  private record Line(String name, String value, String place) {}
+
+  /**
+   * @param directory the data directory, or a copy that will take its place
+   */
+  ConfigurationFiles(LocalServerSettings config, Path directory) {
+    this.config = config;
+    this.directory = directory;
+    read(
+        config.configFileIsInside()
+            ? config.dataDir().resolve("postgresql.conf")
+            : config.configFile(),
+        0);
+    read(config.directory().autoConfFile(), 0);
+  }
+
+  /** Returns the lines with which the server would use other files, or be lost to its agent. */
+  public static List<ServerFinding> obstacles(LocalServerSettings config) {
+    ConfigurationFiles files = new ConfigurationFiles(config, config.dataDir());
+    Map<String, Line> last = new HashMap<>();
+    files.lines.forEach(line -> last.put(line.name(), line));
+    // PostgreSQL chooses the data directory before it has read all files, so each such line counts.
+    return files.lines.stream()
+        .filter(line -> line.name().equals(DATA_DIRECTORY) || line.equals(last.get(line.name())))
+        .flatMap(line ->
+            files
+                .neededInstead(line)
+                .map(needed ->
+                    ServerFinding.newBuilder()
+                        .setKind(SERVER_FINDING_KIND_PREVENTS_START)
+                        .setName(line.name())
+                        .setValue(line.value())
+                        .setOther(needed)
+                        .setCause(line.place())
+                        .build())
+                .stream())
+        .distinct()
+        .toList();
+  }
+
+  /** Describes the lines that name another data directory. Also works on a node without data. */
+  public static List<String> otherDataDirectories(LocalServerSettings config) {
+    return obstacles(config).stream()
+        .filter(line -> line.getName().equals(DATA_DIRECTORY))
+        .map(ConfigurationFiles::describe)
+        .toList();
+  }
+
+  public static String describe(ServerFinding obstacle) {
+    return "%s sets %s to '%s', but this node needs '%s'; PostgreSQL is not started until you remove that line"
+        .formatted(
+            obstacle.getCause(), obstacle.getName(), obstacle.getValue(), obstacle.getOther());
+  }
+
+  private Optional<String> neededInstead(Line line) {
+    String value = line.value();
+    Path sockets = config.admin().socketDir();
+    int port = config.listen().port();
+    return switch (line.name()) {
+      case DATA_DIRECTORY -> unless(isSame(value, config.dataDir()), config.dataDir());
+      case "hba_file" -> unless(isSame(value, config.hbaFile()), config.hbaFile());
+      case "unix_socket_directories" ->
+          unless(
+              Stream.of(value.replace("\"", "").split(","))
+                  .anyMatch(one -> isSame(one.strip(), sockets)),
+              sockets);
+      case "port" -> unless(value.strip().equals(Integer.toString(port)), port);
+      case "hot_standby" -> unless(value.matches("(?i)on|1|[ty].*"), "on");
+      case "wal_level" -> unless(!value.equalsIgnoreCase("minimal"), "replica");
+      default -> Optional.empty();
+    };
+  }
+
+  private static Optional<String> unless(boolean isRight, Object needed) {
+    return isRight ? Optional.empty() : Optional.of(needed.toString());
+  }
+
+  private static boolean isSame(String value, Path path) {
+    try {
+      return Files.isSameFile(Path.of(value), path);
+    } catch (IOException | InvalidPathException e) {
+      return false;
+    }
+  }
+
+  /** Returns every value that a line or this host's configuration gives to one of the settings. */
+  List<String> values(String... names) {
+    List<String> wanted = List.of(names);
+    return Stream.concat(
+            lines.stream().filter(line -> wanted.contains(line.name())).map(Line::value),
+            wanted.stream().map(name -> config.parameters().getOrDefault(name, "")))
+        .filter(value -> !value.isEmpty())
+        .toList();
+  }
+
+  /** Returns the included files and directories. */
+  List<Path> included() {
+    return included;
+  }
+
+  /** Returns the lines of a file; none if it cannot be read. */
+  List<String> linesOf(Path file) {
+    try {
+      return DurableFiles.read(located(file)).orElse("").lines().toList();
+    } catch (IOException e) {
+      return List.of();
+    }
+  }
+
+  /** Returns the files of a directory whose names match; none if it cannot be read. */
+  List<Path> filesIn(Path parent, String pattern) {
+    try {
+      return DurableFiles.names(located(parent)).stream()
+          .filter(name -> name.matches(pattern))
+          .sorted()
+          .flatMap(name -> resolve(parent, name))
+          .toList();
+    } catch (IOException e) {
+      return List.of();
+    }
+  }
+
+  /** Returns nothing for a name that Java cannot express in the locale of this process. */
+  static Stream<Path> resolve(Path parent, String name) {
+    try {
+      return Stream.of(parent.resolve(name).normalize());
+    } catch (InvalidPathException e) {
+      return Stream.empty();
+    }
+  }
+
+  private Path located(Path file) {
+    return file.startsWith(config.dataDir())
+        ? directory.resolve(config.dataDir().relativize(file))
+        : file;
+  }
+
+  private void read(Path file, int depth) {
+    List<String> text = linesOf(file);
+    for (int i = 0; i < text.size(); i++) {
+      String place = file + ":" + (i + 1);
+      AutoConf.parse(text.get(i))
+          .settings()
+          .forEach((name, value) -> {
+            if (name.matches("include(_if_exists|_dir)?")) {
+              resolve(DurableFiles.parentOf(file), value)
+                  .forEach(other -> include(other, depth + 1));
+            } else {
+              lines.add(new Line(name, value, place));
+            }
+          });
+    }
+  }
+
+  private void include(Path path, int depth) {
+    if (depth > DEEPEST_INCLUDE) {
+      return;
+    }
+    included.add(path);
+    read(path, depth);
+    for (Path file : filesIn(path, "[^.].*\\.conf")) {
+      included.add(file);
+      read(file, depth);
+    }
+  }
+}

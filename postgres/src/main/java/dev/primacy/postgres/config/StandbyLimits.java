@@ -1,0 +1,48 @@
+package dev.primacy.postgres.config;
+
+import dev.primacy.postgres.datadir.ControlData;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.os.Deadline;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The settings that must not be lower on a standby than they were on its primary. PostgreSQL stores
+ * the primary's values in the control file, and a standby with less does not start.
+ */
+public final class StandbyLimits {
+
+  /** The names of these settings, with the names of their entries in {@code pg_controldata}. */
+  private static final Map<String, String> ENTRIES =
+      new TreeMap<>(
+          Map.of(
+              "max_connections", "max_connections setting",
+              "max_worker_processes", "max_worker_processes setting",
+              "max_wal_senders", "max_wal_senders setting",
+              "max_prepared_transactions", "max_prepared_xacts setting",
+              "max_locks_per_transaction", "max_locks_per_xact setting"));
+
+  static final List<String> NAMES = List.copyOf(ENTRIES.keySet());
+
+  private StandbyLimits() {}
+
+  /**
+   * Returns the lowest values with which a standby can start, for the settings that PostgreSQL has
+   * named in its reason for not starting. It names only the first one that is too low.
+   */
+  public static SortedMap<String, String> needed(
+      LocalServerSettings config, String reason, Deadline deadline) throws IOException {
+    SortedMap<String, String> needed = new TreeMap<>();
+    List<String> named = NAMES.stream().filter(reason::contains).toList();
+    if (!named.isEmpty()) {
+      ControlData control = ControlData.of(config, config.directory(), deadline);
+      for (String name : named) {
+        needed.put(name, Long.toString(control.number(ENTRIES.getOrDefault(name, name))));
+      }
+    }
+    return needed;
+  }
+}

@@ -1,0 +1,5 @@
+/** PostgreSQL's configuration files and parameters. */
+@NullMarked
+package dev.primacy.postgres.config;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,198 @@
+package dev.primacy.postgres.datadir;
+
+import dev.primacy.postgres.wal.Segments;
+import dev.primacy.postgres.wal.HistoryFiles;
+import dev.primacy.postgres.process.Libc;
+import dev.primacy.core.wal.Position;
+import dev.primacy.os.DurableFiles;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Reads and writes the files of one data directory, whether its server runs or not. */
+public record DataDirectory(Path path) {
+
+  private static final String TOKEN = "primacy.token";
+  private static final String STANDBY_SIGNAL = "standby.signal";
+  private static final String FOUNDING = "primacy.founding";
+  private static final String RULED = "primacy.ruled";
+
+  /** The kind of content at the path of the data directory. */
+  public sealed interface Contents {
+    record Nothing() implements Contents {}
+
+    record Foreign(String reason) implements Contents {}
+
+    record Data(long systemId) implements Contents {}
+  }
+
+  public Contents contents() throws IOException {
+    if (Files.notExists(path)) {
+      return new Contents.Nothing();
+    }
+    if (!Files.isDirectory(path)) {
+      return new Contents.Foreign(path + " is not a directory");
+    }
+    if (Files.exists(path.resolve("PG_VERSION")) && Files.exists(controlFile())) {
+      return new Contents.Data(control().systemId());
+    }
+    return isEmpty()
+        ? new Contents.Nothing()
+        : new Contents.Foreign(path + " is neither empty nor a data directory of PostgreSQL");
+  }
+
+  private boolean isEmpty() throws IOException {
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(path)) {
+      return !entries.iterator().hasNext();
+    }
+  }
+
+  /** Deletes everything, also tablespaces, and the WAL if it is on a disk of its own. */
+  public void delete() throws IOException {
+    new Tablespaces(this).delete();
+    SeparateWalDisk.delete(wal());
+    DurableFiles.deleteTree(path);
+  }
+
+  /** Returns the WAL end if this was a primary that was stopped cleanly. */
+  public Optional<Position> cleanEnd() throws IOException {
+    return control().end(this);
+  }
+
+  /** Returns whether a shutdown has written all data. Processes may still run. */
+  public boolean isShutDown() throws IOException {
+    return control().isShutDown();
+  }
+
+  /** Returns whether the running server is a standby. Needs no session. */
+  public boolean runsAsStandby() throws IOException {
+    return control().isInArchiveRecovery();
+  }
+
+  /** Returns the timeline of the last checkpoint or restartpoint. */
+  public int checkpointTimeline() throws IOException {
+    return control().timeline();
+  }
+
+  /**
+   * Names another timeline for the last checkpoint. No server can start until that is changed back.
+   */
+  public void setCheckpointTimeline(int timeline) throws IOException {
+    ControlFile.setTimeline(controlFile(), timeline);
+  }
+
+  ControlFile control() throws IOException {
+    return ControlFile.read(controlFile());
+  }
+
+  public Path controlFile() {
+    return path.resolve("global/pg_control");
+  }
+
+  public OptionalLong token() throws IOException {
+    Optional<String> text = DurableFiles.read(path.resolve(TOKEN));
+    try {
+      return text.isEmpty()
+          ? OptionalLong.empty()
+          : OptionalLong.of(Long.parseLong(text.get().strip()));
+    } catch (NumberFormatException e) {
+      return OptionalLong.empty(); // the file was damaged: the same as no token
+    }
+  }
+
+  public void writeToken(long token) throws IOException {
+    DurableFiles.ensure(path.resolve(TOKEN), token + "\n");
+  }
+
+  /**
+   * Makes all its files durable, including {@code pg_wal} and tablespaces on other file systems. It
+   * syncs whole file systems, which takes a tenth of the time that a sync of each file takes.
+   */
+  public void sync() throws IOException {
+    List<Path> roots = new ArrayList<>(List.of(path, wal()));
+    roots.addAll(new Tablespaces(this).links().values());
+    for (Path root : roots) {
+      if (!Libc.syncFileSystem(root)) {
+        throw new IOException("the file system of " + root + " cannot be synced");
+      }
+    }
+  }
+
+  /**
+   * Ensures that the next start of this server is a start as a standby, even if it is started by
+   * hand.
+   */
+  public void putStandbySignal() throws IOException {
+    DurableFiles.ensure(path.resolve(STANDBY_SIGNAL), "");
+    DurableFiles.delete(path.resolve("recovery.signal"));
+  }
+
+  public boolean startsAsStandby() {
+    return Files.exists(path.resolve(STANDBY_SIGNAL));
+  }
+
+  /** Writes the file with which {@code pg_ctl promote} asks for a promotion. */
+  public void requestPromotion() throws IOException {
+    Path request = path.resolve("promote");
+    if (Files.notExists(request)) {
+      Files.createFile(request);
+    }
+  }
+
+  public void removeStandbySignal() throws IOException {
+    DurableFiles.delete(path.resolve(STANDBY_SIGNAL));
+  }
+
+  /** Returns whether the bootstrap of a new cluster began here and did not finish. */
+  public boolean isBeingBootstrapped() {
+    return Files.exists(path.resolve(FOUNDING));
+  }
+
+  public void beginBootstrap() throws IOException {
+    DurableFiles.ensure(path.resolve(FOUNDING), "");
+  }
+
+  public void endBootstrap() throws IOException {
+    DurableFiles.delete(path.resolve(FOUNDING));
+  }
+
+  /**
+   * Notes that a durability rule is about to be loaded. From now on, commits may be acknowledged.
+   */
+  public void noteRule() throws IOException {
+    DurableFiles.ensure(path.resolve(RULED), "");
+  }
+
+  public boolean hadDurabilityRule() {
+    return Files.exists(path.resolve(RULED));
+  }
+
+  public AutoConf autoConf() throws IOException {
+    return AutoConf.parse(DurableFiles.read(autoConfFile()).orElse(""));
+  }
+
+  public Path autoConfFile() {
+    return path.resolve("postgresql.auto.conf");
+  }
+
+  public Path wal() {
+    return path.resolve("pg_wal");
+  }
+
+  public HistoryFiles history() {
+    return new HistoryFiles(wal());
+  }
+
+  public Segments segments() {
+    return new Segments(wal());
+  }
+
+  public int majorVersion() throws IOException {
+    return Integer.parseInt(Files.readString(path.resolve("PG_VERSION")).strip());
+  }
+}

@@ -1,0 +1,75 @@
+package dev.primacy.postgres.datadir;
+
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.wal.TwinTimelines;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.wal.HistoryFiles.Fork;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Finds the end of a server's WAL in its files, with {@code pg_waldump}. */
+public final class IntactWal {
+
+  // pg_waldump reads until a record is invalid, and then names the last valid one.
+  private static final Pattern LAST_RECORD =
+      Pattern.compile(".*error in WAL record at ([0-9A-F]+/[0-9A-F]+): .*");
+
+  private IntactWal() {}
+
+  /**
+   * Returns the end of the last record that is complete. This may take seconds, because all WAL
+   * since the last checkpoint is read. Empty if the files do not show it.
+   */
+  public static Optional<Position> end(LocalServerSettings config, Deadline deadline)
+      throws IOException {
+    DataDirectory directory = config.directory();
+    ControlData control = ControlData.of(config, directory, deadline);
+    Fork from = directory.segments().newestAfter(control.checkpoint());
+    Optional<Path> first = directory.segments().fileOf(from.timeline(), from.lsn());
+    Optional<Path> last = directory.segments().lastOf(from.timeline());
+    if (first.isEmpty() || last.isEmpty()) {
+      return Optional.empty();
+    }
+    List<String> command =
+        List.of(
+            config.program("pg_waldump").toString(),
+            "--quiet",
+            "--start=" + from.lsn(),
+            first.get().toString(),
+            last.get().toString());
+    List<String> lines = new ArrayList<>();
+    EffectOutcome read =
+        EffectOutcome.of(new ProgramRunner(command).inEnglish().onLine(lines::add).run(deadline));
+    for (String line : lines) {
+      Matcher found = LAST_RECORD.matcher(line);
+      if (found.matches()) {
+        Optional<Lsn> end =
+            directory.segments().endOfRecord(from.timeline(), Lsn.parse(found.group(1)));
+        return end.isEmpty() ? Optional.empty() : position(directory, end.get(), control);
+      }
+    }
+    return read instanceof EffectOutcome.Done
+        ? position(directory, directory.segments().endOf(last.get()), control) // all files are full
+        : Optional.empty();
+  }
+
+  private static Optional<Position> position(DataDirectory directory, Lsn end, ControlData control)
+      throws IOException {
+    OptionalInt timeline = directory.segments().timelineOf(end, control.segmentBytes());
+    if (timeline.isPresent()) {
+      new TwinTimelines(directory.history()).expose(timeline.getAsInt());
+    }
+    return timeline.isEmpty()
+        ? Optional.empty()
+        : Optional.of(new Position(directory.history().timeline(timeline.getAsInt()), end));
+  }
+}

@@ -1,0 +1,154 @@
+package dev.primacy.postgres.datadir;
+
+import dev.primacy.core.id.Address;
+import dev.primacy.core.cluster.Policy;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * The {@code agent.postgres} section of a host's configuration: the PostgreSQL server's directories
+ * and address, its roles, and the time limits of operations on it.
+ *
+ * @param walDir directory on a disk of its own for WAL; empty if WAL is in the data directory
+ * @param configFile {@code postgresql.conf}; on Debian it is outside the data directory
+ * @param hbaFile {@code pg_hba.conf}; on Debian it is outside the data directory
+ * @param stateDir the agent's own directory, with its state file, libpq's password file and the
+ *     server's start log
+ * @param listen the address that the server binds to
+ * @param roles roles that a new cluster gets beside Primacy's own
+ */
+public record LocalServerSettings(
+    Path binDir,
+    Path dataDir,
+    Optional<Path> walDir,
+    Path configFile,
+    Path hbaFile,
+    Path stateDir,
+    Address listen,
+    Admin admin,
+    Login replication,
+    Map<String, String> parameters,
+    List<String> hba,
+    List<Role> roles,
+    Initdb initdb,
+    Times times) {
+
+  public LocalServerSettings {
+    parameters = Collections.unmodifiableMap(new TreeMap<>(parameters));
+    hba = List.copyOf(hba);
+    roles = List.copyOf(roles);
+  }
+
+  /** The client rules in {@code pg_hba.conf} of a new cluster, if the configuration names none. */
+  public static final List<String> DEFAULT_HBA = List.of("host all all samenet scram-sha-256");
+
+  /** The superuser's login: peer authentication on the socket in {@code socketDir}. */
+  public record Admin(Path socketDir, String user, String database) {}
+
+  /** A role that connects over the network. */
+  public record Login(String user, Path passwordFile) {}
+
+  /**
+   * A role that a new cluster gets for its users.
+   *
+   * @param attributes role attributes, in the syntax of {@code CREATE ROLE}
+   * @param database a database to create for this role, which owns it
+   */
+  public record Role(
+      String name, Path passwordFile, String attributes, Optional<String> database) {}
+
+  /** The settings of {@code initdb} that cannot be changed later. */
+  public record Initdb(String encoding, String locale) {
+    public static final Initdb DEFAULT = new Initdb("UTF8", "C.UTF-8");
+  }
+
+  /**
+   * Time limits of operations on the server.
+   *
+   * @param look one reading of the server's state
+   * @param effect one attempt of an effect that has no limit of its own in this record
+   * @param patience a wait for a living server that does not keep the agent from reporting
+   * @param copy copying all data from another node
+   * @param immediate an immediate stop, before the processes are killed one by one
+   */
+  public record Times(
+      Duration look,
+      Duration effect,
+      Duration immediate,
+      Duration patience,
+      Duration bootstrap,
+      Duration copy) {
+    public static final Times DEFAULT =
+        new Times(
+            Duration.ofMillis(500),
+            Duration.ofSeconds(2),
+            Duration.ofMillis(800),
+            Policy.Times.DEFAULT.patience(),
+            Duration.ofMinutes(2),
+            Duration.ofDays(30));
+  }
+
+  /** Returns these settings with others of the kind that a running agent can take over. */
+  public LocalServerSettings with(Map<String, String> changedParameters, List<String> changedHba) {
+    return new LocalServerSettings(
+        binDir,
+        dataDir,
+        walDir,
+        configFile,
+        hbaFile,
+        stateDir,
+        listen,
+        admin,
+        replication,
+        changedParameters,
+        changedHba,
+        roles,
+        initdb,
+        times);
+  }
+
+  /**
+   * Returns whether {@code postgresql.conf} is in the data directory. A new data directory then
+   * brings its own.
+   */
+  public boolean configFileIsInside() {
+    return configFile.startsWith(dataDir);
+  }
+
+  public boolean hbaFileIsInside() {
+    return hbaFile.startsWith(dataDir);
+  }
+
+  public Path program(String name) {
+    return binDir.resolve(name);
+  }
+
+  public Path socket() {
+    return admin.socketDir().resolve(".s.PGSQL." + listen.port());
+  }
+
+  /**
+   * Returns the path of libpq's password file, which is made from {@link #replication}. It keeps
+   * the password out of {@code primary_conninfo}.
+   */
+  public Path passFile() {
+    return stateDir.resolve("replication.pgpass");
+  }
+
+  public Path volumeNote() {
+    return stateDir.resolve("data.volume");
+  }
+
+  public Path serverLog() {
+    return stateDir.resolve("postgresql.log");
+  }
+
+  public DataDirectory directory() {
+    return new DataDirectory(dataDir);
+  }
+}

@@ -1,0 +1,211 @@
+package dev.primacy.postgres.datadir;
+
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.wal.Segments;
+import dev.primacy.postgres.wal.HistoryFiles;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.TextWithAnyBytes;
+import java.io.BufferedReader;
+import java.io.BufferedWriter;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileVisitOption;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Keeps what is needed to repeat an interrupted rewind: the control file, the WAL since the last
+ * common checkpoint, and the size of each relation file.
+ *
+ * <p>Within a relation file, {@code pg_rewind} overwrites only the blocks that this WAL names. It
+ * also extends, shortens, creates and deletes such files. It copies all other files completely. So
+ * once the additions are removed, each block is unchanged, or missing, or named by this WAL. The
+ * next rewind from the same checkpoint copies the last two kinds, also from another source.
+ */
+public record RewindJournal(Path path) {
+
+  private static final Pattern RELATION = Pattern.compile("\\d+(\\.\\d+)?");
+  private static final long LARGEST_BLOCK = 32 * 1024;
+  private static final String VERSION = "PG_VERSION";
+
+  private Path control() {
+    return path.resolve("pg_control");
+  }
+
+  private Path wal() {
+    return path.resolve("wal");
+  }
+
+  private Path sizes() {
+    return path.resolve("sizes");
+  }
+
+  // Written last. Its lines name the directory that is rewound, and the common checkpoint.
+  private Path note() {
+    return path.resolve("note");
+  }
+
+  /** Returns the directory whose rewind can be repeated; empty if there is none. */
+  public Optional<DataDirectory> interrupted() throws IOException {
+    return Files.notExists(note())
+        ? Optional.empty()
+        : DurableFiles.read(note())
+            .flatMap(text -> text.lines().findFirst())
+            .map(path::resolveSibling)
+            .filter(Files::isDirectory)
+            .map(DataDirectory::new);
+  }
+
+  public boolean beginsAt(Lsn checkpoint) throws IOException {
+    return DurableFiles.read(note()).orElse("").endsWith("\n" + checkpoint + "\n");
+  }
+
+  /**
+   * Writes the journal of intact data whose server is down.
+   *
+   * @param files the WAL segments and history files to keep
+   * @param draft where the data will be while they are rewound
+   */
+  public EffectOutcome write(
+      DataDirectory data, List<Path> files, DataDirectory draft, Lsn checkpoint, Deadline deadline)
+      throws IOException {
+    Files.createDirectories(
+        wal(), PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    Files.copy(data.controlFile(), control());
+    Files.copy(data.path().resolve(VERSION), path.resolve(VERSION));
+    if (!copy(files, wal(), deadline)) {
+      return EffectOutcome.failed("the rewind was cancelled before it began");
+    }
+    writeSizes(data);
+    DurableFiles.write(note(), draft.path().getFileName() + "\n" + checkpoint + "\n");
+    return EffectOutcome.DONE;
+  }
+
+  /** Makes half rewound data fit for another rewind. A server still must not start on them. */
+  public EffectOutcome restore(DataDirectory draft, Deadline deadline) throws IOException {
+    DurableFiles.delete(draft.path().resolve("backup_label"));
+    removeAdditions(draft);
+    // The next attempt may extend a file that the last one has shortened.
+    writeSizes(draft);
+    DurableFiles.copy(control(), draft.controlFile());
+    DurableFiles.copy(path.resolve(VERSION), draft.path().resolve(VERSION));
+    for (String name : DurableFiles.names(draft.wal())) {
+      if (name.matches("[0-9A-F]{8}.*")) {
+        Files.delete(draft.wal().resolve(name));
+      }
+    }
+    return EffectOutcome.doneIf(
+        copy(
+            DurableFiles.names(wal()).stream().map(wal()::resolve).toList(), draft.wal(), deadline),
+        "the rewind was cancelled");
+  }
+
+  /**
+   * Gives rewound data back their WAL from before the fork. Recovery begins there, but {@code
+   * pg_rewind} deletes the segments that the source no longer has.
+   */
+  public void restoreWalBefore(Lsn fork, DataDirectory draft) throws IOException {
+    if (Files.notExists(note())) {
+      return;
+    }
+    for (String name : DurableFiles.names(wal())) {
+      Path kept = wal().resolve(name);
+      if (!name.endsWith(".history")
+          && !new Segments(wal()).endOf(kept).isAfter(fork)
+          && Files.notExists(draft.wal().resolve(name))) {
+        Files.writeString(draft.wal().resolve("archive_status").resolve(name + ".done"), "");
+        Files.copy(kept, draft.wal().resolve(name));
+      }
+    }
+  }
+
+  public void delete() throws IOException {
+    DurableFiles.delete(note());
+    DurableFiles.deleteTree(path);
+  }
+
+  private static boolean copy(List<Path> files, Path directory, Deadline deadline)
+      throws IOException {
+    for (Path file : files) {
+      if (deadline.hasPassed()) {
+        return false;
+      }
+      Files.copy(file, directory.resolve(file.getFileName()));
+    }
+    return true;
+  }
+
+  private void writeSizes(DataDirectory data) throws IOException {
+    Path next = path.resolve("sizes.next");
+    try (BufferedWriter lines = Files.newBufferedWriter(next)) {
+      forEachRelation(data, (name, size) -> lines.write(size + " " + name + "\n"));
+    }
+    data.sync(); // the journal is on the same file system
+    DurableFiles.move(next, sizes());
+  }
+
+  private void removeAdditions(DataDirectory draft) throws IOException {
+    // The names of a million files would not fit into the agent's memory.
+    long[] known;
+    try (Stream<String> lines = Files.lines(sizes())) {
+      known = lines.mapToLong(line -> hash(line.split(" ", 2)[1])).sorted().toArray();
+    }
+    forEachRelation(
+        draft,
+        (name, _) -> {
+          if (Arrays.binarySearch(known, hash(name)) < 0) {
+            Files.delete(draft.path().resolve(name));
+          }
+        });
+    try (BufferedReader lines = Files.newBufferedReader(sizes())) {
+      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+        String[] words = line.split(" ", 2);
+        shorten(draft.path().resolve(words[1]), Long.parseLong(words[0]));
+      }
+    }
+  }
+
+  private static void shorten(Path file, long before) throws IOException {
+    if (Files.exists(file) && Files.size(file) != before) {
+      try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+        channel.truncate(Math.min(channel.size(), before) / LARGEST_BLOCK * LARGEST_BLOCK);
+      }
+    }
+  }
+
+  private static long hash(String name) {
+    return HistoryFiles.hash(TextWithAnyBytes.encode(name));
+  }
+
+  private interface RelationAction {
+    void run(String name, long size) throws IOException;
+  }
+
+  private static void forEachRelation(DataDirectory data, RelationAction action)
+      throws IOException {
+    for (String root : List.of("base", "global", "pg_tblspc")) {
+      try (Stream<Path> all = Files.walk(data.path().resolve(root), FileVisitOption.FOLLOW_LINKS)) {
+        for (Iterator<Path> files = all.iterator(); files.hasNext(); ) {
+          Path file = files.next();
+          if (RELATION.matcher(String.valueOf(file.getFileName())).matches()
+              && Files.isRegularFile(file)) {
+            action.run(data.path().relativize(file).toString(), Files.size(file));
+          }
+        }
+      } catch (UncheckedIOException e) {
+        throw new IOException(e.getMessage(), e);
+      }
+    }
+  }
+}

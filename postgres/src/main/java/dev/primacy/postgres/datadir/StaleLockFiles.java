@@ -1,0 +1,94 @@
+package dev.primacy.postgres.datadir;
+
+import dev.primacy.postgres.process.RunningProcesses;
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.os.DurableFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Removes the lock files that a crash left behind and that PostgreSQL refuses to start with.
+ *
+ * <p>PostgreSQL removes such a file itself if no process has the number in it. But after a power
+ * cut, the number may belong to any other process, or to one of its threads; and the file may be
+ * empty. Then PostgreSQL asks for somebody who deletes the file by hand.
+ */
+public final class StaleLockFiles {
+
+  private static final Path LISTENING = Path.of("/proc/net/unix");
+
+  private final LocalServerSettings config;
+
+  public StaleLockFiles(LocalServerSettings config) {
+    this.config = config;
+  }
+
+  /**
+   * Removes {@code postmaster.pid} and the lock file of the socket, each only if no server uses it.
+   * Call it only while no process of this data directory's server is left.
+   */
+  public void remove() throws IOException {
+    Path data = config.dataDir();
+    Path pidFile = data.resolve("postmaster.pid");
+    if (blocksStart(pidFile) && !isInUse(data)) {
+      DurableFiles.delete(pidFile);
+    }
+    String socket = ".s.PGSQL." + config.listen().port();
+    Path socketLock = config.admin().socketDir().resolve(socket + ".lock");
+    if (blocksStart(socketLock) && !isSocketInUse(socketLock, socket)) {
+      DurableFiles.delete(socketLock);
+    }
+  }
+
+  /** Whether PostgreSQL would neither accept nor replace the file. */
+  private static boolean blocksStart(Path file) throws IOException {
+    return Files.exists(file)
+        && pid(lines(file)).map(pid -> RunningProcesses.see(pid).isPresent()).orElse(true);
+  }
+
+  /** Whether a process of PostgreSQL works in the data directory, also one that is starting. */
+  private static boolean isInUse(Path data) throws IOException {
+    Path home = data.toRealPath();
+    return RunningProcesses.all().stream()
+        .filter(p -> p.name().startsWith("post") && !p.isZombie())
+        .anyMatch(p -> RunningProcesses.workingDirectory(p.pid()).filter(home::equals).isPresent());
+  }
+
+  /**
+   * Whether another server uses the socket. Its data directory is in the file. If the file is
+   * empty, only the kernel's list of sockets shows it.
+   */
+  private static boolean isSocketInUse(Path lock, String socket) throws IOException {
+    List<String> lines = lines(lock);
+    boolean owned =
+        pid(lines).isPresent()
+            && lines.size() > 1
+            && Postmaster.parse(Path.of(lines.get(1)), lines).filter(Postmaster::lives).isPresent();
+    if (owned) {
+      return true;
+    }
+    try (Stream<String> sockets = Files.lines(LISTENING, StandardCharsets.ISO_8859_1)) {
+      return sockets.anyMatch(s -> s.endsWith("/" + socket));
+    }
+  }
+
+  private static List<String> lines(Path file) throws IOException {
+    return DurableFiles.read(file).stream().flatMap(String::lines).toList();
+  }
+
+  /** The process ID in the first line; a single-user server writes it as a negative number. */
+  private static Optional<Integer> pid(List<String> lines) {
+    try {
+      return lines.isEmpty()
+          ? Optional.empty()
+          : Optional.of(Math.abs(Integer.parseInt(lines.getFirst().strip()))).filter(p -> p > 0);
+    } catch (NumberFormatException e) {
+      return Optional.empty();
+    }
+  }
+}

@@ -1,0 +1,67 @@
+package dev.primacy.postgres.datadir;
+
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Timeline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.wal.HistoryFiles.Fork;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * A file in the data directory which says that the server gets its WAL from another node, until it
+ * is promoted by order.
+ *
+ * <p>If somebody starts a standby without {@code standby.signal}, it writes WAL of its own on the
+ * timeline of its primary. No position or history tells that WAL from the primary's. Only the
+ * control file shows it, until the next start as a standby. So the note keeps this fact.
+ */
+public record StandbyNote(DataDirectory directory) {
+
+  private static final String FOLLOWS = "follows\n";
+  private static final String DIVERGED = "diverged\n";
+
+  public Path file() {
+    return directory.path().resolve("primacy.standby");
+  }
+
+  /** Must be called before the server gets WAL from another node. */
+  public void put() throws IOException {
+    if (Files.notExists(file())) {
+      DurableFiles.write(file(), FOLLOWS);
+    }
+  }
+
+  /** Must be called before the server is promoted by order. */
+  public void delete() throws IOException {
+    DurableFiles.delete(file());
+  }
+
+  /**
+   * Returns whether the server has ever written WAL on another node's timeline. If so, that is
+   * saved first.
+   */
+  public boolean hasDiverged() throws IOException {
+    if (Files.notExists(file())) {
+      return false;
+    }
+    if (DurableFiles.read(file()).filter(DIVERGED::equals).isPresent()) {
+      return true;
+    }
+    // Until its first start, a copy has the control file of the primary.
+    if (Files.exists(directory.path().resolve("backup_label"))
+        || !directory.control().hasRunAsPrimary()
+        || isPromotedByHand()) {
+      return false;
+    }
+    DurableFiles.write(file(), DIVERGED);
+    return true;
+  }
+
+  /** Such a server writes on a timeline of its own, which a rewind can undo. */
+  private boolean isPromotedByHand() throws IOException {
+    Fork newest = directory.segments().newestAfter(new Fork(Timeline.FIRST.number(), Lsn.ZERO));
+    Timeline timeline = directory.history().timeline(newest.timeline());
+    return !timeline.equals(Timeline.FIRST) && !timeline.isOrdered();
+  }
+}

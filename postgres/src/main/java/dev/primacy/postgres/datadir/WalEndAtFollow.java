@@ -1,0 +1,57 @@
+package dev.primacy.postgres.datadir;
+
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
+import dev.primacy.os.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * Saves, in a file of the data directory, the WAL end that a server had when it began to follow an
+ * upstream.
+ *
+ * <p>A standby that follows to a new timeline receives the current segment again from its
+ * beginning, into a file of the new timeline. If this is interrupted early, the new file holds less
+ * WAL than the old one, but PostgreSQL prefers it. The server's WAL then ends before WAL that it
+ * has acknowledged, and it cannot be promoted. The common part of both files is identical, so the
+ * old file can complete the new one.
+ */
+public record WalEndAtFollow(DataDirectory directory) {
+
+  private static final String FILE = "primacy.held";
+
+  private Path file() {
+    return directory.path().resolve(FILE);
+  }
+
+  /** Must be called before the server gets its new upstream. */
+  public void note(Position end) throws IOException {
+    DurableFiles.write(
+        file(), "%d %d %s%n".formatted(end.timeline().number(), end.timeline().id(), end.lsn()));
+  }
+
+  private static Position parse(String text) {
+    String[] words = text.strip().split(" ", 3);
+    Timeline timeline = new Timeline(Integer.parseInt(words[0]), Long.parseLong(words[1]));
+    return new Position(timeline, Lsn.parse(words[2]));
+  }
+
+  /**
+   * Deletes the saved position, because a copied data directory contains that of the other server.
+   */
+  public void forget() throws IOException {
+    DurableFiles.delete(file());
+  }
+
+  /**
+   * Completes the segments of the new timeline. Must be called while the server receives no WAL.
+   */
+  public void restore() throws IOException {
+    Optional<Position> held = DurableFiles.read(file()).map(WalEndAtFollow::parse);
+    if (held.isPresent()) {
+      directory.segments().complete(held.get());
+    }
+  }
+}

@@ -1,0 +1,176 @@
+package dev.primacy.postgres.process;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static java.lang.foreign.ValueLayout.JAVA_SHORT;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.OptionalInt;
+
+/**
+ * Calls the few system functions that the JDK does not offer: signals, process descriptors, the
+ * sync of a whole file system, and datagrams to a Unix socket.
+ */
+@SuppressWarnings("restricted") // only this class needs --enable-native-access
+public final class Libc {
+
+  public static final int SIGHUP = 1;
+  public static final int SIGINT = 2;
+  public static final int SIGQUIT = 3;
+  public static final int SIGKILL = 9;
+  public static final int SIGUSR1 = 10;
+  public static final int SIGTERM = 15;
+  public static final int SIGCONT = 18;
+  public static final int SIGSTOP = 19;
+
+  private static final long SYS_PIDFD_OPEN = 434; // the same on every architecture
+  private static final short POLLIN = 1;
+
+  private static final Linker LINKER = Linker.nativeLinker();
+  private static final MethodHandle KILL =
+      handle("kill", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
+  private static final MethodHandle SIGNAL =
+      handle("signal", FunctionDescriptor.of(ADDRESS, JAVA_INT, ADDRESS));
+  private static final MethodHandle GETEUID = handle("geteuid", FunctionDescriptor.of(JAVA_INT));
+  private static final MethodHandle POLL =
+      handle("poll", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT));
+  private static final MethodHandle CLOSE =
+      handle("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
+  // Called by number, because glibc has a function for it only since version 2.36.
+  private static final MethodHandle PIDFD_OPEN =
+      handle(
+          "syscall",
+          FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT),
+          Linker.Option.firstVariadicArg(1));
+
+  private static final MethodHandle OPEN =
+      handle(
+          "open",
+          FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT),
+          Linker.Option.firstVariadicArg(2));
+  private static final MethodHandle SYNCFS =
+      handle("syncfs", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
+  private static final int READ_ONLY = 0;
+
+  private static final MethodHandle SOCKET =
+      handle("socket", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
+  private static final MethodHandle SENDTO =
+      handle(
+          "sendto",
+          FunctionDescriptor.of(
+              JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT));
+  private static final short AF_UNIX = 1;
+  private static final int SOCK_DGRAM_CLOEXEC = 2 | 0x80000;
+  private static final int MSG_DONTWAIT = 0x40;
+
+  private Libc() {}
+
+  /** Sends a signal. Returns false if the process does not exist or belongs to another user. */
+  public static boolean kill(int pid, int signal) {
+    if (pid <= 1) {
+      throw new IllegalArgumentException("no single process: " + pid);
+    }
+    return (int) call(KILL, pid, signal) == 0;
+  }
+
+  /**
+   * Makes this process react to a signal again. After {@code nohup} it ignores SIGHUP, and Java
+   * then accepts no handler for it.
+   */
+  public static void stopIgnoring(int signal) {
+    call(SIGNAL, signal, MemorySegment.NULL);
+  }
+
+  public static boolean isRoot() {
+    return (int) call(GETEUID) == 0;
+  }
+
+  /**
+   * Opens a descriptor that becomes readable when the process ends; empty if the system does not
+   * support it.
+   */
+  public static OptionalInt openPidfd(int pid) {
+    long descriptor = (long) call(PIDFD_OPEN, SYS_PIDFD_OPEN, pid, 0);
+    return descriptor < 0 ? OptionalInt.empty() : OptionalInt.of(Math.toIntExact(descriptor));
+  }
+
+  /** Blocks until {@code descriptor} is readable. Returns false after the timeout. */
+  public static boolean awaitReadable(int descriptor, int timeoutMillis) {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment poll = arena.allocate(8);
+      poll.set(JAVA_INT, 0, descriptor);
+      poll.set(JAVA_SHORT, 4, POLLIN);
+      return (int) call(POLL, poll, 1L, timeoutMillis) > 0;
+    }
+  }
+
+  public static void close(int descriptor) {
+    call(CLOSE, descriptor);
+  }
+
+  /**
+   * Writes all cached changes of the file system of {@code path} to disk. Returns false on failure.
+   */
+  public static boolean syncFileSystem(Path path) {
+    try (Arena arena = Arena.ofConfined()) {
+      int descriptor = (int) call(OPEN, arena.allocateFrom(path.toString()), READ_ONLY);
+      if (descriptor < 0) {
+        return false;
+      }
+      boolean synced = (int) call(SYNCFS, descriptor) == 0;
+      close(descriptor);
+      return synced;
+    }
+  }
+
+  /**
+   * Sends a datagram to a Unix socket, without waiting. Returns false on failure.
+   *
+   * @param socket its path; a leading {@code @} stands for the abstract namespace
+   */
+  public static boolean sendDatagram(String socket, String text) {
+    int descriptor = (int) call(SOCKET, (int) AF_UNIX, SOCK_DGRAM_CLOEXEC, 0);
+    if (descriptor < 0) {
+      return false;
+    }
+    try (Arena arena = Arena.ofConfined()) {
+      byte[] path = socket.getBytes(StandardCharsets.UTF_8);
+      if (path[0] == '@') {
+        path[0] = 0;
+      }
+      MemorySegment address = arena.allocate(Short.BYTES + path.length);
+      address.set(JAVA_SHORT, 0, AF_UNIX);
+      MemorySegment.copy(path, 0, address, JAVA_BYTE, Short.BYTES, path.length);
+      MemorySegment message = arena.allocateFrom(text);
+      long length = message.byteSize() - 1; // without the final zero
+      int addressLength = (int) address.byteSize();
+      return (long) call(SENDTO, descriptor, message, length, MSG_DONTWAIT, address, addressLength)
+          == length;
+    } finally {
+      close(descriptor);
+    }
+  }
+
+  private static MethodHandle handle(
+      String name, FunctionDescriptor descriptor, Linker.Option... options) {
+    return LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow(name), descriptor, options);
+  }
+
+  private static Object call(MethodHandle function, Object... arguments) {
+    try {
+      return function.invokeWithArguments(arguments);
+    } catch (RuntimeException | Error e) {
+      throw e;
+    } catch (Throwable e) {
+      throw new IllegalStateException("a C function cannot throw", e);
+    }
+  }
+}

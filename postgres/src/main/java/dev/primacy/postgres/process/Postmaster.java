@@ -1,0 +1,134 @@
+package dev.primacy.postgres.process;
+
+import dev.primacy.os.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * One start of the server, as described by {@code postmaster.pid}, with its postmaster process.
+ *
+ * @param pid the postmaster's process ID; the negative number of a single-user server is made
+ *     positive
+ * @param startSeconds when the server started, in seconds of the wall clock
+ * @param memory line 7 of the file; missing in the first moments of a start
+ * @param status line 8 of the file: {@code starting}, {@code stopping}, {@code ready} or {@code
+ *     standby}
+ */
+public record Postmaster(
+    int pid, Path dataDir, long startSeconds, Optional<SharedMemory> memory, String status) {
+
+  private static final Pattern WAL_FILE = Pattern.compile("[0-9A-F]{24}");
+
+  // A startup process that waits for WAL uses a tenth of that in ten seconds.
+  private static final int TICKS_OF_WORK = 20;
+
+  private static final int PID_BITS = 22; // the highest process ID of Linux is 2^22
+
+  /** Reads the file; empty if it is missing or not yet complete. */
+  public static Optional<Postmaster> of(Path dataDir) throws IOException {
+    return DurableFiles.read(dataDir.resolve("postmaster.pid"))
+        .flatMap(text -> parse(dataDir, text.lines().toList()));
+  }
+
+  public static Optional<Postmaster> parse(Path dataDir, List<String> lines) {
+    if (lines.size() < 3) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(
+          new Postmaster(
+              Math.abs(Integer.parseInt(lines.get(0).trim())),
+              dataDir,
+              Long.parseLong(lines.get(2).trim()),
+              lines.size() > 6 ? SharedMemory.parse(lines.get(6)) : Optional.empty(),
+              lines.size() > 7 ? lines.get(7).trim() : "starting"));
+    } catch (NumberFormatException e) {
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * Returns whether this postmaster is still running. The process ID may have been reused, so the
+   * working directory is checked too: it is the data directory only for this server's processes.
+   */
+  public boolean lives() {
+    return RunningProcesses.see(pid)
+        .filter(p -> !p.isZombie() && p.name().startsWith("post"))
+        .flatMap(p -> RunningProcesses.workingDirectory(pid))
+        .filter(this::isDataDirectory)
+        .isPresent();
+  }
+
+  private boolean isDataDirectory(Path directory) {
+    try {
+      return directory.equals(dataDir.toRealPath());
+    } catch (IOException e) {
+      return false; // the directory was moved away, so this process no longer serves this path
+    }
+  }
+
+  public boolean isStarting() {
+    return status.equals("starting");
+  }
+
+  public boolean acceptsSessions() {
+    return status.equals("ready");
+  }
+
+  /** Identifies this start of the server. The value is the same after a restart of the agent. */
+  public long incarnation() {
+    return startSeconds << PID_BITS | pid;
+  }
+
+  public boolean signal(int signal) {
+    return lives() && Libc.kill(pid, signal);
+  }
+
+  public List<RunningProcesses.Seen> children() throws IOException {
+    return RunningProcesses.childrenOf(pid);
+  }
+
+  /**
+   * Returns a text that changes while the startup process works: its title, which names the current
+   * WAL file, and the processor time that it has used. Empty before it reads WAL.
+   */
+  public String recoveryProgress() throws IOException {
+    return children().stream()
+        .filter(child -> RunningProcesses.title(child.pid()).contains("startup"))
+        .filter(child -> WAL_FILE.matcher(RunningProcesses.title(child.pid())).find())
+        .findFirst()
+        .map(child ->
+            RunningProcesses.title(child.pid())
+                + RunningProcesses.processorTicks(child.pid()) / TICKS_OF_WORK)
+        .orElse("");
+  }
+
+  /** Returns the processor time that the startup process has used, in hundredths of a second. */
+  public long startupTicks() throws IOException {
+    return children().stream()
+        .filter(child -> RunningProcesses.title(child.pid()).contains("startup"))
+        .mapToLong(child -> RunningProcesses.processorTicks(child.pid()))
+        .sum();
+  }
+
+  /** Returns whether a session on the local socket waits for a lock, as its title says. */
+  public boolean hasWaitingLocalSession() throws IOException {
+    return children().stream()
+        .map(child -> RunningProcesses.title(child.pid()).strip())
+        .anyMatch(title -> title.contains(" [local] ") && title.endsWith(" waiting"));
+  }
+
+  /**
+   * Returns the WAL receiver processes, including one that is still connecting and is in no view.
+   */
+  public List<Integer> receivers() throws IOException {
+    return children().stream()
+        .filter(p -> !p.isZombie())
+        .map(RunningProcesses.Seen::pid)
+        .filter(child -> RunningProcesses.title(child).contains("walreceiver"))
+        .toList();
+  }
+}

@@ -1,0 +1,156 @@
+package dev.primacy.postgres.process;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Reads the running processes from {@code /proc}. */
+public final class RunningProcesses {
+
+  /**
+   * One process.
+   *
+   * @param startTicks start time in clock ticks since boot; together with the process ID it is
+   *     unique
+   */
+  public record Seen(int pid, String name, char state, int parent, long startTicks) {
+
+    /**
+     * Returns whether the process has ended, but its parent has not yet collected its exit status.
+     */
+    public boolean isZombie() {
+      return state == 'Z' || state == 'X';
+    }
+
+    /** Parses {@code /proc/PID/stat}. The name may contain spaces and parentheses. */
+    static Seen parse(String line) {
+      int open = line.indexOf('(');
+      int close = line.lastIndexOf(')');
+      String[] rest = line.substring(close + 2).split(" ", -1);
+      return new Seen(
+          Integer.parseInt(line.substring(0, open - 1)),
+          line.substring(open + 1, close),
+          rest[0].charAt(0),
+          Integer.parseInt(rest[1]),
+          Long.parseLong(rest[19]));
+    }
+  }
+
+  private static final Path PROC = Path.of("/proc");
+
+  // Places in /proc/PID/stat behind the name.
+  private static final int USER_TIME = 12;
+  private static final int SYSTEM_TIME = 13;
+
+  // Places in /proc/net/tcp.
+  private static final int QUEUES = 4;
+  private static final int INODE = 9;
+  private static final int PAGE = 8192;
+
+  private RunningProcesses() {}
+
+  /** Returns the processor time that a process has used, in hundredths of a second. */
+  static long processorTicks(int pid) {
+    String stat = text(pid, "stat").orElse("");
+    String[] rest = stat.substring(stat.lastIndexOf(')') + 1).split(" ", -1);
+    return rest.length > SYSTEM_TIME
+        ? Long.parseLong(rest[USER_TIME]) + Long.parseLong(rest[SYSTEM_TIME])
+        : 0;
+  }
+
+  public static Optional<Seen> see(int pid) {
+    return text(pid, "stat").map(Seen::parse);
+  }
+
+  static List<Seen> childrenOf(int parent) throws IOException {
+    return all().stream().filter(p -> p.parent() == parent).toList();
+  }
+
+  public static List<Seen> all() throws IOException {
+    List<Seen> seen = new ArrayList<>();
+    try (DirectoryStream<Path> entries =
+        Files.newDirectoryStream(
+            PROC, p -> Character.isDigit(p.getFileName().toString().charAt(0)))) {
+      for (Path entry : entries) {
+        see(Integer.parseInt(entry.getFileName().toString())).ifPresent(seen::add);
+      }
+    }
+    return seen;
+  }
+
+  /**
+   * Returns a text that changes while a process reads or writes files, or while the peer of its
+   * socket takes data. Processor time would not do: a logical walsender uses all that it gets while
+   * it waits for a silent client.
+   */
+  public static String progress(Seen process) {
+    int pid = process.pid();
+    long pages = (counter(pid, "io", "rchar:") + counter(pid, "io", "wchar:")) / PAGE;
+    // A long sync moves no bytes, but wakes the process whenever the disk has done a part.
+    long wakeUps = process.state() == 'D' ? counter(pid, "status", "voluntary_ctxt_switches:") : 0;
+    long unsent = title(pid).contains(" walsender ") ? unsentBytes(pid) / PAGE : 0;
+    return pid + " " + pages + " " + wakeUps + " " + unsent;
+  }
+
+  private static long counter(int pid, String file, String name) {
+    return text(pid, file)
+        .orElse("")
+        .lines()
+        .filter(line -> line.startsWith(name))
+        .mapToLong(line -> Long.parseLong(line.substring(name.length()).strip()))
+        .sum();
+  }
+
+  /** Returns whether the peer of a TCP socket of this process is behind with reading. */
+  public static boolean waitsForPeer(int pid) {
+    return unsentBytes(pid) >= PAGE;
+  }
+
+  private static long unsentBytes(int pid) {
+    List<String> open = new ArrayList<>();
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(PROC.resolve(pid + "/fd"))) {
+      for (Path file : files) {
+        open.add(Files.readSymbolicLink(file).toString());
+      }
+    } catch (IOException | DirectoryIteratorException e) {
+      return 0; // it has closed a file, or has ended
+    }
+    return Stream.of("net/tcp", "net/tcp6")
+        .flatMap(table -> text(pid, table).orElse("").lines())
+        .map(line -> line.strip().split(" +", -1))
+        .filter(row -> row.length > INODE && open.contains("socket:[" + row[INODE] + "]"))
+        .mapToLong(row -> Long.parseLong(row[QUEUES].split(":", -1)[0], 16))
+        .sum();
+  }
+
+  /** Returns the process title. PostgreSQL's child processes write their role there. */
+  public static String title(int pid) {
+    return text(pid, "cmdline").orElse("").replace('\0', ' ');
+  }
+
+  public static Optional<Path> workingDirectory(int pid) {
+    try {
+      return Optional.of(Files.readSymbolicLink(PROC.resolve(pid + "/cwd")));
+    } catch (IOException e) {
+      return Optional.empty(); // it has ended, or belongs to another user
+    }
+  }
+
+  public static Optional<String> text(int pid, String file) {
+    try {
+      byte[] bytes = Files.readAllBytes(PROC.resolve(pid + "/" + file));
+      return bytes.length == 0
+          ? Optional.empty()
+          : Optional.of(new String(bytes, StandardCharsets.UTF_8));
+    } catch (IOException e) {
+      return Optional.empty(); // it has ended meanwhile
+    }
+  }
+}

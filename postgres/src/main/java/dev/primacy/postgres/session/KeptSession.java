@@ -1,0 +1,108 @@
+package dev.primacy.postgres.session;
+
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps one session open during one incarnation of the server. After a timeout, the next session is
+ * opened in the background, with a long time limit. So sessions do not pile up on a server that
+ * hangs, and a slow server is not asked again and again for logins that it cannot finish in time.
+ */
+public final class KeptSession implements AutoCloseable {
+
+  private final LocalServerSettings config;
+  private final Optional<String> database;
+  private @Nullable SuperuserSession session;
+  private long life;
+  private @Nullable CompletableFuture<Optional<SuperuserSession>> slowLogin;
+
+  /**
+   * @param database the database that the session must be in; empty if any will do
+   */
+  public KeptSession(LocalServerSettings config, Optional<String> database) {
+    this.config = config;
+    this.database = database;
+  }
+
+  /**
+   * Returns the session for this incarnation of the server, and opens it if necessary.
+   *
+   * @param answer time limit for each answer from now on
+   */
+  public SuperuserSession of(long wanted, Duration answer) throws SQLException {
+    if (life != wanted) {
+      close();
+      life = wanted;
+    }
+    SuperuserSession kept = session;
+    if (kept == null || !kept.isKept()) {
+      closeSession();
+      kept = next(answer);
+      session = kept;
+    }
+    kept.answerWithin(answer);
+    return kept;
+  }
+
+  private SuperuserSession next(Duration answer) throws SQLException {
+    if (slowLogin != null && !slowLogin.isDone()) {
+      throw new SQLException("no answer a moment ago", "08006");
+    }
+    Optional<SuperuserSession> opened = slowLogin == null ? Optional.empty() : slowLogin.join();
+    slowLogin = null;
+    try {
+      return opened.isPresent() ? opened.get() : open(answer);
+    } catch (SQLException e) {
+      noticeSilence(e);
+      throw e;
+    }
+  }
+
+  private SuperuserSession open(Duration answer) throws SQLException {
+    return database.isPresent()
+        ? SuperuserSession.open(config, database.get(), answer)
+        : SuperuserSession.open(config, answer);
+  }
+
+  /** Must be called after each failure. Only a timeout moves the next login to the background. */
+  public void noticeSilence(SQLException trouble) {
+    if (slowLogin == null && SuperuserSession.isTimeout(trouble)) {
+      closeSession();
+      slowLogin =
+          CompletableFuture.supplyAsync(
+              this::openPatiently, Thread.ofVirtual().name("slow-login")::start);
+    }
+  }
+
+  private Optional<SuperuserSession> openPatiently() {
+    Optional<SuperuserSession> opened = Optional.empty();
+    try {
+      opened = Optional.of(open(config.times().patience()));
+      var _ = ServerState.read(opened.get()); // the first statement of a session is its slowest
+      return opened;
+    } catch (SQLException e) {
+      opened.ifPresent(SuperuserSession::close);
+      return Optional.empty(); // the next caller tries again, and gets the reason
+    }
+  }
+
+  private void closeSession() {
+    if (session != null) {
+      session.close();
+      session = null;
+    }
+  }
+
+  @Override
+  public void close() {
+    closeSession();
+    if (slowLogin != null) {
+      var _ = slowLogin.thenAccept(opened -> opened.ifPresent(SuperuserSession::close));
+      slowLogin = null;
+    }
+  }
+}

@@ -1,0 +1,231 @@
+package dev.primacy.postgres.session;
+
+import dev.primacy.api.v1.LagTimes;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.node.ObservedServer.Walsender;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * The state of a running server, read with one SQL statement.
+ *
+ * @param timeline number of the timeline that the server writes; empty in recovery
+ * @param flushed flush position of its own WAL, read after all walsenders; zero in recovery
+ * @param received end of the received WAL; empty if this incarnation of the server never had a
+ *     receiver
+ * @param receiver whether a receiver process exists, connected or still connecting
+ * @param parkedAt position at which the startup process has replayed all local WAL and found no
+ *     more
+ * @param heldUp why the startup process replays nothing although there is more WAL
+ */
+public record ServerState(
+    boolean inRecovery,
+    OptionalInt timeline,
+    Lsn flushed,
+    Optional<Lsn> received,
+    Lsn replayed,
+    boolean receiver,
+    boolean streaming,
+    Optional<Long> heardMillisAgo,
+    Optional<Lsn> parkedAt,
+    Optional<ReplayBlockReason> heldUp,
+    Settings settings,
+    List<Sender> walsenders) {
+
+  /**
+   * A walsender with its process.
+   *
+   * @param lastReply changes with each reply of its client. It is a time by the client's clock
+   * @param synchronous whether its replies count for commits
+   */
+  public record Sender(
+      int pid, String lastReply, boolean synchronous, Walsender row, LagTimes lag) {}
+
+  /**
+   * The settings that a new session would see.
+   *
+   * @param exemptions statements that would restore {@code synchronous_commit} for roles and
+   *     databases for which it was lowered; their commits wait for no standby
+   */
+  public record Settings(
+      String standbyNames,
+      String primaryConninfo,
+      String restoreCommand,
+      boolean fsync,
+      boolean archiving,
+      long segmentBytes,
+      long applyDelayMillis,
+      Optional<String> exemptions) {
+
+    static Settings read(ResultSet row) throws SQLException {
+      return new Settings(
+          row.getString("standby_names"),
+          row.getString("primary_conninfo"),
+          row.getString("restore_command"),
+          row.getBoolean("fsync"),
+          row.getBoolean("archiving"),
+          row.getLong("segment_bytes"),
+          row.getLong("apply_delay"),
+          Optional.ofNullable(row.getString("exemptions")));
+    }
+  }
+
+  // A primary's functions raise errors in recovery, and vice versa; this statement works in both. A
+  // receiver that is still connecting is not in pg_stat_wal_receiver, but its process is in
+  // pg_stat_activity. The parked position is read after the startup process was seen parked. Each
+  // row contains one walsender, or none.
+  // The flushed position is in the outermost select list, so it is read after all walsenders. If it
+  // was read before them, a standby that keeps up would often seem to hold more WAL than its
+  // primary: under load, in one of twenty observations.
+  // A session of an agent can be a walsender, too (SuperuserSession), but it sends no WAL.
+  private static final String SQL =
+      """
+      select s.*,
+             case when not s.in_recovery then pg_current_wal_flush_lsn() end as flushed,
+             w.streaming, w.heard, a.parked_at, a.held_up, a.receivers,
+             r.pid, coalesce(r.reply_time::text, '') as reply_time, r.sync_priority,
+             r.application_name, r.state, r.write_lsn, r.flush_lsn, r.replay_lsn,
+             extract(epoch from r.write_lag) * 1000 as write_lag,
+             extract(epoch from r.flush_lag) * 1000 as flush_lag,
+             extract(epoch from r.replay_lag) * 1000 as replay_lag
+      from (select pg_is_in_recovery() as in_recovery,
+              case when not pg_is_in_recovery()
+                then substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) end as timeline,
+              pg_last_wal_receive_lsn() as received,
+              pg_last_wal_replay_lsn() as replayed,
+              current_setting('synchronous_standby_names') as standby_names,
+              current_setting('primary_conninfo') as primary_conninfo,
+              current_setting('restore_command') as restore_command,
+              current_setting('fsync') = 'on' as fsync,
+              current_setting('archive_mode') <> 'off' as archiving,
+              pg_size_bytes(current_setting('wal_segment_size')) as segment_bytes,
+                   (extract(epoch from current_setting('recovery_min_apply_delay')::interval)
+                     * 1000)::bigint as apply_delay,
+              (select string_agg(format('alter %s reset synchronous_commit', coalesce(nullif(
+                   concat_ws(' in ', 'role ' || quote_ident(rolname),
+                     'database ' || quote_ident(datname)), ''), 'role all')), '; ')
+               from pg_db_role_setting
+                 left join pg_roles r on r.oid = setrole
+                 left join pg_database d on d.oid = setdatabase
+               where not pg_is_in_recovery()
+                 and current_setting('synchronous_standby_names') <> ''
+                 and setconfig::text ~* 'synchronous_commit=(off|local|remote_write|false|no|0)'
+              ) as exemptions) s
+        left join lateral
+          (select status = 'streaming' as streaming,
+             extract(epoch from clock_timestamp() - last_msg_receipt_time) * 1000 as heard
+           from pg_stat_get_wal_receiver() where pid is not null) w on s.in_recovery
+        left join lateral
+          (select case when bool_or(backend_type = 'startup'
+               and wait_event = 'RecoveryRetrieveRetryInterval')
+               then pg_last_wal_replay_lsn() end as parked_at,
+             max(case
+               when backend_type <> 'startup' then null
+               when wait_event = 'RecoveryPause' then 'PAUSED'
+               when wait_event = 'RecoveryApplyDelay' then 'DELAYED'
+               when wait_event like 'RecoveryConflict%' or wait_event_type in ('Lock', 'BufferPin')
+               then 'IN_CONFLICT' end) as held_up,
+             count(*) filter (where backend_type = 'walreceiver') as receivers
+           from pg_stat_get_activity(null)) a on s.in_recovery
+        left join pg_stat_replication r on not s.in_recovery
+          and (r.application_name <> 'primacy' or r.state <> 'startup')
+      """;
+
+  /** Returns whether the server may get more WAL from an archive. */
+  public boolean restores() {
+    return !settings.restoreCommand().isBlank();
+  }
+
+  private record Row(ServerState state, Optional<Sender> walsender) {}
+
+  public static ServerState read(SuperuserSession session) throws SQLException {
+    List<Row> rows = session.query(SQL, ServerState::row);
+    List<Sender> walsenders = new ArrayList<>();
+    rows.forEach(row -> row.walsender().ifPresent(walsenders::add));
+    return rows.getLast().state().with(walsenders);
+  }
+
+  private ServerState with(List<Sender> found) {
+    return new ServerState(
+        inRecovery,
+        timeline,
+        flushed,
+        received,
+        replayed,
+        receiver,
+        streaming,
+        heardMillisAgo,
+        parkedAt,
+        heldUp,
+        settings,
+        List.copyOf(found));
+  }
+
+  private static Row row(ResultSet row) throws SQLException {
+    String timeline = row.getString("timeline");
+    ServerState state =
+        new ServerState(
+            row.getBoolean("in_recovery"),
+            timeline == null
+                ? OptionalInt.empty()
+                : OptionalInt.of(Integer.parseUnsignedInt(timeline, 16)),
+            lsn(row, "flushed").orElse(Lsn.ZERO),
+            lsn(row, "received"),
+            lsn(row, "replayed").orElse(Lsn.ZERO),
+            row.getLong("receivers") > 0,
+            row.getBoolean("streaming"),
+            age(row, "heard"),
+            lsn(row, "parked_at"),
+            Optional.ofNullable(row.getString("held_up")).map(ReplayBlockReason::valueOf),
+            Settings.read(row),
+            List.of());
+    String name = row.getString("application_name");
+    return new Row(state, name == null ? Optional.empty() : Optional.of(sender(row, name)));
+  }
+
+  private static Sender sender(ResultSet row, String name) throws SQLException {
+    return new Sender(
+        row.getInt("pid"),
+        row.getString("reply_time"),
+        row.getInt("sync_priority") > 0,
+        walsender(row, name),
+        lag(row));
+  }
+
+  private static LagTimes lag(ResultSet row) throws SQLException {
+    LagTimes.Builder lag = LagTimes.newBuilder();
+    millis(row, "write_lag").ifPresent(lag::setWriteMillis);
+    millis(row, "flush_lag").ifPresent(lag::setFlushMillis);
+    millis(row, "replay_lag").ifPresent(lag::setReplayMillis);
+    return lag.build();
+  }
+
+  private static Walsender walsender(ResultSet row, String name) throws SQLException {
+    return new Walsender(
+        name,
+        "streaming".equals(row.getString("state")),
+        lsn(row, "write_lsn").orElse(Lsn.ZERO),
+        lsn(row, "flush_lsn").orElse(Lsn.ZERO),
+        lsn(row, "replay_lsn").orElse(Lsn.ZERO));
+  }
+
+  private static Optional<Lsn> lsn(ResultSet row, String column) throws SQLException {
+    String text = row.getString(column);
+    return text == null ? Optional.empty() : Optional.of(Lsn.parse(text));
+  }
+
+  /** Empty also after the host's clock was set back: then nobody knows how old the message is. */
+  private static Optional<Long> age(ResultSet row, String column) throws SQLException {
+    double millis = row.getDouble(column);
+    return row.wasNull() || millis < 0 ? Optional.empty() : Optional.of((long) millis);
+  }
+
+  private static Optional<Long> millis(ResultSet row, String column) throws SQLException {
+    double millis = row.getDouble(column);
+    return row.wasNull() ? Optional.empty() : Optional.of(Math.max(0, (long) millis));
+  }
+}

@@ -1,0 +1,96 @@
+package dev.primacy.postgres.session;
+
+import dev.primacy.postgres.datadir.InstalledVersion;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.PostgresPrerequisites;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The settings of Primacy's own sessions. They are sent with the login, and so win over those of
+ * the server, the database and the role. The owner of a database may set most of them for it.
+ */
+public final class SessionOptions {
+
+  private static final List<String> FOR_EVERY_ROLE =
+      List.of(
+          // Whose rights and whose functions a statement uses.
+          "role=none",
+          "search_path=pg_catalog,pg_temp",
+          "row_security=off",
+          "local_preload_libraries=",
+          // Only a commit that asks for it waits for standbys. A warning is the only sign that such
+          // a wait was cancelled.
+          "synchronous_commit=local",
+          "client_min_messages=warning",
+          // A standby answers no statement of a serializable transaction.
+          "default_transaction_isolation=read\\ committed",
+          "default_transaction_read_only=off",
+          "default_transaction_deferrable=off",
+          // Primacy has its own time limits.
+          "statement_timeout=0",
+          "lock_timeout=0",
+          "idle_in_transaction_session_timeout=0",
+          "exit_on_error=off",
+          // How statements and results are written. The driver sets DateStyle and the encoding.
+          "standard_conforming_strings=on",
+          "quote_all_identifiers=off",
+          "bytea_output=hex",
+          "IntervalStyle=postgres",
+          "extra_float_digits=3",
+          "default_tablespace=",
+          "default_table_access_method=heap",
+          // Compiling a small statement, or starting workers for it, may take a second.
+          "jit=off",
+          "max_parallel_workers_per_gather=0");
+
+  private SessionOptions() {}
+
+  /** Returns the value for {@code options} of a connection, or for {@code PGOPTIONS}. */
+  public static String forReplicationRole(LocalServerSettings config) throws IOException {
+    return text(forEveryRole(majorVersion(config)));
+  }
+
+  /** Returns the environment of a PostgreSQL program that logs in to another node. */
+  public static Map<String, String> environment(LocalServerSettings config) throws IOException {
+    return Map.of(
+        "PGPASSFILE", config.passFile().toString(), "PGOPTIONS", forReplicationRole(config));
+  }
+
+  static String forSuperuser(LocalServerSettings config) throws IOException {
+    int version = majorVersion(config);
+    List<String> settings = forEveryRole(version);
+    settings.addAll(List.of("lc_messages=C", "temp_file_limit=-1"));
+    if (version >= 17) {
+      settings.add("event_triggers=off"); // from this version on, a login fires them too
+    }
+    return text(settings);
+  }
+
+  // A server refuses a login with a setting that it does not know.
+  private static List<String> forEveryRole(int version) {
+    List<String> settings = new ArrayList<>(FOR_EVERY_ROLE);
+    if (version >= 14) {
+      settings.add("idle_session_timeout=0");
+    }
+    if (version >= 17) {
+      settings.add("transaction_timeout=0");
+    }
+    return settings;
+  }
+
+  private static int majorVersion(LocalServerSettings config) throws IOException {
+    try {
+      return config.directory().majorVersion();
+    } catch (NoSuchFileException | NumberFormatException e) {
+      return InstalledVersion.major(config); // this node has no usable data
+    }
+  }
+
+  private static String text(List<String> settings) {
+    return "-c " + String.join(" -c ", settings);
+  }
+}

@@ -1,0 +1,217 @@
+package dev.primacy.postgres.session;
+
+import dev.primacy.postgres.EpochMarkerTable;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
+import org.postgresql.Driver;
+
+/**
+ * A superuser session on the local socket. Each statement commits by itself and waits for no
+ * standby.
+ */
+public final class SuperuserSession implements AutoCloseable {
+
+  /** Converts one row of a result. */
+  @FunctionalInterface
+  public interface Reader<T> {
+    T read(ResultSet row) throws SQLException;
+  }
+
+  private static final Driver DRIVER = new Driver();
+
+  private static final String TEMPLATE = "template1";
+
+  private static final String TOO_MANY_CONNECTIONS = "53300";
+  private static final String UNKNOWN_DATABASE = "3D000";
+  private static final String DATABASE_REFUSES = "55000"; // it allows no connections
+
+  private final Connection connection;
+  private final boolean isProvisional;
+  private final Map<String, PreparedStatement> prepared = new HashMap<>();
+
+  private SuperuserSession(Connection connection, boolean isProvisional) {
+    this.connection = connection;
+    this.isProvisional = isProvisional;
+  }
+
+  /**
+   * Opens a session for statements that mean the same in every database. It is in the database that
+   * the host's configuration names or, if somebody has dropped that one, in another.
+   *
+   * @param answer time limit for each answer, including those during the login
+   */
+  public static SuperuserSession open(LocalServerSettings config, Duration answer)
+      throws SQLException {
+    SQLException first = null;
+    for (String database :
+        List.of(config.admin().database(), OwnDatabase.NAME, TEMPLATE)) {
+      try {
+        return open(config, database, answer);
+      } catch (SQLException e) {
+        if (!lacksDatabase(e)) {
+          throw e;
+        }
+        first = first == null ? e : first;
+      }
+    }
+    throw Objects.requireNonNull(first);
+  }
+
+  /** Returns whether a session was refused because its database is missing or closed. */
+  public static boolean lacksDatabase(SQLException refusal) {
+    return UNKNOWN_DATABASE.equals(refusal.getSQLState())
+        || DATABASE_REFUSES.equals(refusal.getSQLState());
+  }
+
+  /**
+   * Opens a session in one database.
+   *
+   * @param answer time limit for each answer, including those during the login
+   */
+  public static SuperuserSession open(LocalServerSettings config, String database, Duration answer)
+      throws SQLException {
+    try {
+      return open(config, database, answer, Map.of());
+    } catch (SQLException e) {
+      if (!TOO_MANY_CONNECTIONS.equals(e.getSQLState())) {
+        throw e;
+      }
+      // Clients have taken every connection, perhaps the reserved ones, too. A walsender also
+      // carries out statements, and its places are counted apart (max_wal_senders).
+      return open(
+          config, database, answer, Map.of("replication", "database", "preferQueryMode", "simple"));
+    }
+  }
+
+  private static SuperuserSession open(
+      LocalServerSettings config, String database, Duration answer, Map<String, String> more)
+      throws SQLException {
+    int millis = Math.toIntExact(answer.toMillis());
+    Properties properties = new Properties();
+    properties.setProperty("user", config.admin().user());
+    properties.setProperty("ApplicationName", "primacy");
+    properties.setProperty("socketFactory", LocalSocketFactory.class.getName());
+    properties.setProperty(
+        "socketFactoryArg", LocalSocketFactory.argument(config.socket(), millis));
+    properties.setProperty("socketTimeout", Integer.toString(LocalSocket.LOGIN_SECONDS));
+    properties.setProperty("sslmode", "disable");
+    properties.setProperty("gssEncMode", "disable");
+    properties.setProperty("assumeMinServerVersion", "13"); // saves the login two round trips
+    properties.setProperty("prepareThreshold", "1");
+    try {
+      properties.setProperty("options", SessionOptions.forSuperuser(config));
+    } catch (IOException e) {
+      throw new SQLException("the version of PostgreSQL is unknown: " + e, "08001", e);
+    }
+    properties.putAll(more);
+    // Any role with CREATEDB can name a database so that it would add parameters to the URL.
+    String encoded = URLEncoder.encode(database, StandardCharsets.UTF_8);
+    Connection connection = DRIVER.connect("jdbc:postgresql://localhost/" + encoded, properties);
+    if (connection == null) {
+      throw new IllegalStateException("the driver does not know its own URL");
+    }
+    SuperuserSession session = new SuperuserSession(connection, database.equals(TEMPLATE));
+    session.answerWithin(answer);
+    return session;
+  }
+
+  /** Sets the time limit for each answer from now on. */
+  void answerWithin(Duration answer) throws SQLException {
+    connection.setNetworkTimeout(Runnable::run, Math.toIntExact(answer.toMillis()));
+  }
+
+  /**
+   * Removes the time limit. Used for commits that wait for standbys and for checkpoints, because
+   * PostgreSQL has no time limit for them.
+   */
+  public void answerAnyTime() throws SQLException {
+    connection.setNetworkTimeout(Runnable::run, Integer.MAX_VALUE);
+  }
+
+  public Connection connection() {
+    return connection;
+  }
+
+  public <T> List<T> query(String sql, Reader<T> reader) throws SQLException {
+    PreparedStatement statement = prepared.get(sql);
+    if (statement == null) {
+      statement = connection.prepareStatement(sql);
+      prepared.put(sql, statement);
+    }
+    List<T> rows = new ArrayList<>();
+    try (ResultSet result = statement.executeQuery()) {
+      while (result.next()) {
+        rows.add(reader.read(result));
+      }
+    }
+    return rows;
+  }
+
+  public <T> T one(String sql, Reader<T> reader) throws SQLException {
+    return query(sql, reader).getFirst();
+  }
+
+  public void execute(String sql) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute(sql);
+    }
+  }
+
+  /**
+   * Returns whether the session may be kept for more statements. One in {@code template1} may not:
+   * while it is there, nobody can create a database.
+   */
+  public boolean isKept() {
+    return !isProvisional && isOpen();
+  }
+
+  /** Returns whether the session is usable. The driver closes it after a late or broken answer. */
+  public boolean isOpen() {
+    try {
+      return !connection.isClosed();
+    } catch (SQLException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Whether the session timed out or was ended (SQLSTATE classes 08 and 57). A new one may work.
+   */
+  public static boolean isLost(SQLException trouble) {
+    String state = String.valueOf(trouble.getSQLState());
+    return state.startsWith("08") || state.startsWith("57");
+  }
+
+  public static boolean isTimeout(SQLException trouble) {
+    for (Throwable cause = trouble; cause != null; cause = cause.getCause()) {
+      if (cause instanceof SocketTimeoutException) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  @Override
+  public void close() {
+    try {
+      connection.close();
+    } catch (SQLException e) {
+      // The server has already closed the connection.
+    }
+  }
+}

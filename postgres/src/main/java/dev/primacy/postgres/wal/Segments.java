@@ -1,0 +1,351 @@
+package dev.primacy.postgres.wal;
+
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.wal.HistoryFiles.Fork;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/** Finds and reads the WAL segment files of one {@code pg_wal} directory. */
+public record Segments(Path wal) {
+
+  private static final Pattern NAME = Pattern.compile("[0-9A-F]{24}");
+
+  private static final HexFormat HEX = HexFormat.of().withUpperCase();
+  private static final int PIECE = 64 * 1024;
+  // Each page header contains magic and flags, the timeline, and then the position of the page.
+  private static final int PAGE_ADDRESS = 8;
+
+  /** The parts of a segment's file name. */
+  private record Segment(int timeline, long number) {
+
+    static Segment of(String name, long segmentBytes) {
+      long perHigh = 0x1_0000_0000L / segmentBytes;
+      return new Segment(
+          Integer.parseUnsignedInt(name.substring(0, 8), 16),
+          Long.parseLong(name, 8, 16, 16) * perHigh + Long.parseLong(name, 16, 24, 16));
+    }
+  }
+
+  /**
+   * Returns the timeline of the WAL that ends at {@code end}. It is the highest timeline that has a
+   * history and a segment file at this position. But a timeline that begins only at or after {@code
+   * end} has no WAL of its own there yet; then its parent is returned.
+   */
+  public OptionalInt timelineOf(Lsn end, long segmentBytes) throws IOException {
+    // An end on a segment boundary belongs to the segment before it.
+    long number = Long.divideUnsigned(end.value() - 1, segmentBytes);
+    HistoryFiles history = new HistoryFiles(wal);
+    long perHigh = 0x1_0000_0000L / segmentBytes;
+    String ending =
+        HEX.toHexDigits((int) (number / perHigh)) + HEX.toHexDigits((int) (number % perHigh));
+    List<Integer> there =
+        names(ending).stream()
+            .map(name -> HexFormat.fromHexDigits(name, 0, 8))
+            .sorted(Comparator.reverseOrder())
+            .toList();
+    for (int timeline : there) {
+      if (history.isTrue(timeline)) {
+        return OptionalInt.of(holding(end, timeline));
+      }
+    }
+    return OptionalInt.empty();
+  }
+
+  /**
+   * Returns where the WAL begins that exists without a gap up to {@code end}, on any timeline; zero
+   * if the file with the end is missing.
+   */
+  public Lsn oldestBefore(Lsn end, long segmentBytes) throws IOException {
+    Set<Long> there = new HashSet<>();
+    for (String name : names()) {
+      there.add(Segment.of(name, segmentBytes).number());
+    }
+    long oldest = Long.divideUnsigned(end.value() - 1, segmentBytes) + 1;
+    if (!there.contains(oldest - 1)) {
+      return Lsn.ZERO;
+    }
+    while (there.contains(oldest - 1)) {
+      oldest--;
+    }
+    return new Lsn(oldest * segmentBytes);
+  }
+
+  /**
+   * Returns the newest timeline that has WAL, and where that WAL begins; {@code known} if there is
+   * no later one.
+   */
+  public Fork newestAfter(Fork known) throws IOException {
+    HistoryFiles history = new HistoryFiles(wal);
+    Fork newest = known;
+    for (String name : names().stream().sorted().toList()) {
+      long bytes = Files.size(wal.resolve(name));
+      Segment segment = Segment.of(name, bytes);
+      if (segment.timeline() > newest.timeline() && history.isTrue(segment.timeline())) {
+        newest = new Fork(segment.timeline(), new Lsn(segment.number() * bytes));
+      }
+    }
+    return newest;
+  }
+
+  /** Returns the last file of a timeline; empty if it has none. */
+  public Optional<Path> lastOf(int timeline) throws IOException {
+    return names().stream()
+        .filter(name -> Integer.parseUnsignedInt(name.substring(0, 8), 16) == timeline)
+        .max(Comparator.naturalOrder())
+        .map(wal::resolve);
+  }
+
+  /** Returns the position at which the next file begins. */
+  public Lsn endOf(Path file) throws IOException {
+    long bytes = Files.size(file);
+    return new Lsn((Segment.of(String.valueOf(file.getFileName()), bytes).number() + 1) * bytes);
+  }
+
+  /**
+   * Returns where the record at {@code start} ends, and so where the next record may begin. Empty
+   * if the file is missing.
+   */
+  public Optional<Lsn> endOfRecord(int timeline, Lsn start) throws IOException {
+    Optional<Path> file = fileOf(timeline, start);
+    if (file.isEmpty()) {
+      return Optional.empty();
+    }
+    long segmentBytes = Files.size(file.get());
+    ByteBuffer length = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.nativeOrder());
+    try (FileChannel channel = FileChannel.open(file.get(), StandardOpenOption.READ)) {
+      // Records begin at multiples of eight bytes, so the length field is never split across pages.
+      if (channel.read(length, start.value() % segmentBytes) < Integer.BYTES) {
+        return Optional.empty();
+      }
+    }
+    return Optional.of(new Lsn(WholeRecords.endOf(start.value(), length.getInt(0), segmentBytes)));
+  }
+
+  /** Returns whether this timeline's own file has an intact record behind {@code end}. */
+  public boolean hasRecordAt(int timeline, Lsn end) throws IOException {
+    Optional<Path> file = fileOf(timeline, end);
+    return file.isPresent()
+        && new WholeRecords(wal, Files.size(file.get()))
+            .intactUpTo(timeline, end, new Lsn(end.value() + 1))
+            .isAfter(end);
+  }
+
+  /**
+   * Brings back the first segment of each ancestor that ended in that segment. With an archive, a
+   * promotion renames it to {@code .partial}. But a walsender needs it for the end of the timeline
+   * before.
+   */
+  public void restoreRenamed(int timeline) throws IOException {
+    for (String partial : DurableFiles.names(wal)) {
+      String name = partial.replace(".partial", "");
+      if (name.equals(partial)
+          || !NAME.matcher(name).matches()
+          || Files.exists(wal.resolve(name))) {
+        continue;
+      }
+      long bytes = Files.size(wal.resolve(partial));
+      List<Fork> forks = new HistoryFiles(wal).forks(timeline);
+      for (int i = 1; i < forks.size() && bytes > 0; i++) {
+        if (Segment.of(name, bytes)
+            .equals(new Segment(forks.get(i).timeline(), forks.get(i - 1).lsn().value() / bytes))) {
+          // The archive must not get it under this name. A hard link would be recycled twice.
+          DurableFiles.write(wal.resolve("archive_status").resolve(name + ".done"), "");
+          DurableFiles.copy(wal.resolve(partial), wal.resolve(name));
+        }
+      }
+    }
+  }
+
+  /** See {@link WholeRecords#recordAfter}. Also empty if the file is missing. */
+  Optional<byte[]> recordAfter(int timeline, Lsn end) throws IOException {
+    Optional<Path> file = fileOf(timeline, end);
+    return file.isEmpty()
+        ? Optional.empty()
+        : new WholeRecords(wal, Files.size(file.get())).recordAfter(timeline, end);
+  }
+
+  /**
+   * Copies the WAL before {@code held} into the segment of each later timeline that descends from
+   * it, if it is missing there.
+   */
+  public void complete(Position held) throws IOException {
+    Optional<Path> source = fileOf(held.timeline().number(), held.lsn());
+    if (source.isEmpty()) {
+      return;
+    }
+    long segmentBytes = Files.size(source.get());
+    long known = held.lsn().value() % segmentBytes;
+    for (String name : names()) {
+      Segment segment = Segment.of(name, segmentBytes);
+      boolean later =
+          segment.number() == held.lsn().value() / segmentBytes
+              && segment.timeline() > held.timeline().number()
+              && new HistoryFiles(wal).lineage(segment.timeline()).contains(held);
+      Path file = wal.resolve(name);
+      if (later && !beginAlike(source.get(), file, known)) {
+        copyHead(source.get(), file, known);
+      }
+    }
+  }
+
+  /**
+   * Returns whether PostgreSQL asks for a later segment of a timeline that begins at {@code end},
+   * although it lacks that timeline's first segment.
+   *
+   * @param end the end of the server's last whole record
+   * @param awaited the position up to which WAL was received, or from which it is requested
+   */
+  public boolean isStartSkipped(Position end, Lsn awaited) throws IOException {
+    HistoryFiles history = new HistoryFiles(wal);
+    Optional<Path> source = fileOf(end.timeline().number(), end.lsn());
+    if (source.isEmpty()
+        || awaited.isBefore(endOf(source.get()))
+        || !history
+            .forks(history.newestNumber())
+            .contains(new Fork(end.timeline().number(), end.lsn()))) {
+      return false;
+    }
+    long bytes = Files.size(source.get());
+    return names().stream()
+        .map(name -> Segment.of(name, bytes))
+        .noneMatch(segment ->
+            segment.number() == end.lsn().value() / bytes
+                && segment.timeline() > end.timeline().number());
+  }
+
+  /**
+   * Removes an incomplete record, by writing zeros from {@code end} to the end of the segment. The
+   * server must not run. No commit can depend on an incomplete record.
+   *
+   * @param end the end of the last whole record
+   */
+  public void removeIncomplete(Position end) throws IOException {
+    Path file = fileOf(end.timeline().number(), end.lsn()).orElseThrow();
+    long bytes = Files.size(file);
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      for (long at = end.lsn().value() % bytes; at < bytes; ) {
+        at += channel.write(ByteBuffer.allocate((int) Math.min(PIECE, bytes - at)), at);
+      }
+      channel.force(true);
+    }
+  }
+
+  // Compares piece by piece, because a segment may be larger than the agent's whole memory.
+  private static boolean beginAlike(Path one, Path other, long length) throws IOException {
+    try (InputStream left = Files.newInputStream(one);
+        InputStream right = Files.newInputStream(other)) {
+      byte[] mine = new byte[PIECE];
+      byte[] its = new byte[PIECE];
+      for (long rest = length; rest > 0; rest -= PIECE) {
+        int piece = (int) Math.min(PIECE, rest);
+        int read = left.readNBytes(mine, 0, piece);
+        if (right.readNBytes(its, 0, piece) != read
+            || !Arrays.equals(mine, 0, read, its, 0, read)) {
+          return false;
+        }
+      }
+      return true;
+    }
+  }
+
+  private static void copyHead(Path source, Path target, long length) throws IOException {
+    try (FileChannel from = FileChannel.open(source, StandardOpenOption.READ);
+        FileChannel to = FileChannel.open(target, StandardOpenOption.WRITE)) {
+      for (long done = 0; done < length; ) {
+        long moved = from.transferTo(done, Math.min(PIECE, length - done), to);
+        if (moved == 0) {
+          throw new EOFException(source + " ends before " + length + " bytes");
+        }
+        done += moved;
+      }
+      to.force(true);
+    }
+  }
+
+  /** Returns the file of this timeline that contains the position; empty if it is missing. */
+  public Optional<Path> fileOf(int timeline, Lsn lsn) throws IOException {
+    String start = HEX.toHexDigits(timeline);
+    for (String name : names()) {
+      if (!name.startsWith(start)) {
+        continue;
+      }
+      Path file = wal.resolve(name);
+      long bytes = Files.size(file);
+      if (bytes > 0 && Segment.of(name, bytes).equals(new Segment(timeline, lsn.value() / bytes))) {
+        return Optional.of(file);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Returns the files with WAL from {@code parting} on, of its timeline and all higher ones.
+   * PostgreSQL renames old files for later use; these are skipped, because the position in their
+   * first page does not match.
+   */
+  public List<Path> from(Fork parting, long segmentBytes) throws IOException {
+    long first = Long.divideUnsigned(parting.lsn().value(), segmentBytes);
+    List<Path> files = new ArrayList<>();
+    for (String name : names()) {
+      Segment segment = Segment.of(name, segmentBytes);
+      boolean wanted = segment.timeline() >= parting.timeline() && segment.number() >= first;
+      Path file = wal.resolve(name);
+      if (wanted && beginsAt(file) == segment.number() * segmentBytes) {
+        files.add(file);
+      }
+    }
+    return files;
+  }
+
+  /** Returns the position that the first page of the file contains. */
+  private static long beginsAt(Path file) throws IOException {
+    ByteBuffer head = ByteBuffer.allocate(PAGE_ADDRESS + Long.BYTES).order(ByteOrder.nativeOrder());
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+      while (head.hasRemaining() && channel.read(head) >= 0) {
+        // repeat until the buffer is full or the file ends
+      }
+    }
+    return head.hasRemaining() ? -1 : head.getLong(PAGE_ADDRESS);
+  }
+
+  private int holding(Lsn end, int highest) throws IOException {
+    int timeline = highest;
+    for (Fork parent : new HistoryFiles(wal).forks(highest).reversed()) {
+      if (parent.lsn().isBefore(end)) {
+        break;
+      }
+      timeline = parent.timeline();
+    }
+    return timeline;
+  }
+
+  private List<String> names() throws IOException {
+    return names("");
+  }
+
+  private List<String> names(String ending) throws IOException {
+    return DurableFiles.names(wal).stream()
+        .filter(
+            name -> name.endsWith(ending) && name.length() == 24 && NAME.matcher(name).matches())
+        .toList();
+  }
+}

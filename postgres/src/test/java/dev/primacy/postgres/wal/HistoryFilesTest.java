@@ -1,0 +1,209 @@
+package dev.primacy.postgres.wal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class HistoryFilesTest {
+
+  private static final long SEGMENT = 16 << 20;
+
+  @TempDir Path wal;
+  private HistoryFiles history = new HistoryFiles(Path.of(""));
+
+  @BeforeEach
+  void begin() throws IOException {
+    history = new HistoryFiles(wal);
+    Files.createDirectory(wal.resolve("archive_status"));
+  }
+
+  @Test
+  void lineageIsWhatTheFileSays() throws IOException {
+    write(
+        5,
+        """
+        # primacy: timeline 3 has the id 30
+        # primacy: timeline 5 has the id 50
+        # comment
+        1\t0/3000000\tno recovery target specified
+
+        3\t1/A0\tbefore 2026
+        """);
+    assertThat(history.lineage(5))
+        .isEqualTo(
+            new Lineage(
+                List.of(
+                    new Position(Timeline.FIRST, Lsn.parse("0/3000000")),
+                    new Position(new Timeline(3, 30), Lsn.parse("1/A0"))),
+                new Timeline(5, 50)));
+  }
+
+  @Test
+  void whatSomebodyBeganByHandHasTheSameIdForEverybodyWhoHasIt() throws IOException {
+    String byHand = "1\t0/3000000\tno recovery target specified\n";
+    write(2, byHand);
+    Timeline found = history.timeline(2);
+    assertThat(found.id()).isPositive();
+    write(2, "# another comment\n" + byHand);
+    assertThat(history.timeline(2)).isEqualTo(found);
+    write(2, "1\t0/3000028\tno recovery target specified\n");
+    assertThat(history.timeline(2)).as("begun elsewhere").isNotEqualTo(found);
+  }
+
+  @Test
+  void aTimelineHasOneIdInEveryFile() throws IOException {
+    write(2, "1\t0/3000000\tby hand\n");
+    write(3, "1\t0/3000000\tby hand\n2\t0/4000000\tby hand\n");
+    Lineage newest = history.newest();
+    assertThat(newest.branches().getLast().timeline()).isEqualTo(history.timeline(2));
+    assertThat(newest.current().id()).isPositive().isNotEqualTo(history.timeline(2).id());
+  }
+
+  @Test
+  void theIdOfTheNextTimelineStandsInTheFileThatPostgresqlCopies() throws IOException {
+    write(2, "# primacy: timeline 2 has the id 20\n1\t0/3000000\tby order\n");
+    history.prepare(2, new Timeline(3, 29), false);
+    history.prepare(2, new Timeline(3, 30), false);
+    write(3, Files.readString(history.file(2)) + "\n2\t0/4000000\tby order\n");
+    assertThat(history.newest().current()).isEqualTo(new Timeline(3, 30));
+    assertThat(history.timeline(2)).isEqualTo(new Timeline(2, 20));
+  }
+
+  @Test
+  void theIdForAPromotionThatDidNotHappenIsForgotten() throws IOException {
+    history.prepare(1, new Timeline(2, 20), false);
+    history.forgetPreparations();
+    write(2, Files.readString(history.file(1)) + "1\t0/3000000\tby hand\n");
+    assertThat(history.timeline(2).id()).isNotEqualTo(20);
+  }
+
+  @Test
+  void aTimelineWithoutAFileHasNoAncestors() throws IOException {
+    assertThat(history.lineage(1)).isEqualTo(Lineage.FIRST);
+  }
+
+  @Test
+  void neutralEntriesAreNoAncestry() throws IOException {
+    write(5, "1\t0/0\tnumber not used\n1\t0/3000000\tno recovery target specified\n");
+    assertThat(history.forks(5)).containsExactly(fork(1, "0/3000000"));
+  }
+
+  @Test
+  void everyNumberBetweenIsTakenOutOfUse() throws IOException {
+    history.prepare(2, new Timeline(5, 4711), false);
+    assertThat(wal).isDirectoryContaining("glob:**00000003.history");
+    assertThat(wal).isDirectoryContaining("glob:**00000004.history");
+    assertThat(history.exists(5)).isFalse();
+    assertThat(Files.readString(history.file(4))).startsWith("1\t0/0\t");
+    assertThat(wal.resolve("archive_status")).isEmptyDirectory();
+  }
+
+  @Test
+  void anArchiveGetsThemToo() throws IOException {
+    history.prepare(1, new Timeline(3, 4711), true);
+    assertThat(wal.resolve("archive_status/00000002.history.ready")).isEmptyFile();
+  }
+
+  @Test
+  void aHistoryThatIsThereStays() throws IOException {
+    write(2, "1\t0/3000000\tno recovery target specified\n");
+    history.prepare(1, new Timeline(4, 4711), true);
+    assertThat(history.forks(2)).containsExactly(fork(1, "0/3000000"));
+    assertThat(wal.resolve("archive_status/00000002.history.ready")).doesNotExist();
+    assertThat(history.isNeutral(3)).isTrue();
+  }
+
+  @Test
+  void leftoversOfAFailedPromotionGoAndTheOthersStay() throws IOException {
+    history.prepare(1, new Timeline(4, 4711), true);
+    write(4, "1\t0/3000000\tno recovery target specified\n");
+    history.prepare(4, new Timeline(7, 4711), true);
+    assertThat(history.newestNumber()).isEqualTo(4);
+    history.forgetPreparations();
+    assertThat(history.exists(2)).isTrue();
+    assertThat(history.exists(4)).isTrue();
+    assertThat(history.exists(5)).isFalse();
+    assertThat(wal.resolve("archive_status/00000006.history.ready")).doesNotExist();
+  }
+
+  @Test
+  void aSegmentWithoutAHistoryMakesNoTimelineOurOwn() throws IOException {
+    history.prepare(1, new Timeline(4, 4711), false);
+    segment("000000030000000000000003");
+    segment("000000040000000000000003");
+    assertThat(history.newestNumber()).isEqualTo(1);
+    write(4, "1\t0/3000100\treason\n");
+    assertThat(history.newestNumber()).isEqualTo(4);
+  }
+
+  @Test
+  void anEndLiesOnNoTimelineThatHasASegmentAloneOrANeutralHistory() throws IOException {
+    history.prepare(1, new Timeline(4, 4711), false);
+    segment("000000010000000000000003");
+    segment("000000030000000000000003");
+    segment("000000040000000000000003");
+    assertThat(timelineOf("0/3000200")).isEqualTo(1);
+    write(4, "1\t0/3000100\treason\n");
+    assertThat(timelineOf("0/3000200")).isEqualTo(4);
+  }
+
+  @Test
+  void anEndLiesOnTheHighestTimelineThatHasItsSegment() throws IOException {
+    segment("000000010000000000000003");
+    segment("000000020000000000000003");
+    segment("000000030000000000000004");
+    write(2, "1\t0/3000100\treason\n");
+    assertThat(timelineOf("0/3000200")).isEqualTo(2);
+  }
+
+  @Test
+  void anEndAtTheForkLiesOnTheParent() throws IOException {
+    segment("000000010000000000000003");
+    segment("000000050000000000000003");
+    write(5, "1\t0/3000100\treason\n4\t0/3000200\treason\n");
+    assertThat(timelineOf("0/3000200")).isEqualTo(4);
+    assertThat(timelineOf("0/3000100")).isEqualTo(1);
+    assertThat(timelineOf("0/3000201")).isEqualTo(5);
+  }
+
+  @Test
+  void anEndOnABoundaryBelongsToTheSegmentThatItCloses() throws IOException {
+    segment("000000010000000000000003");
+    segment("000000020000000000000004");
+    write(2, "1\t0/4000000\treason\n");
+    assertThat(timelineOf("0/4000000")).isEqualTo(1);
+  }
+
+  @Test
+  void positionsAboveFourGigabytesFindTheirSegment() throws IOException {
+    segment("0000000100000002000000FF");
+    assertThat(timelineOf("2/FF000028")).isEqualTo(1);
+    assertThat(new Segments(wal).timelineOf(Lsn.parse("1/FF000028"), SEGMENT)).isEmpty();
+  }
+
+  private int timelineOf(String end) throws IOException {
+    return new Segments(wal).timelineOf(Lsn.parse(end), SEGMENT).orElseThrow();
+  }
+
+  private void write(int timeline, String text) throws IOException {
+    Files.writeString(history.file(timeline), text);
+  }
+
+  private void segment(String name) throws IOException {
+    Files.createFile(wal.resolve(name));
+  }
+
+  private static HistoryFiles.Fork fork(int timeline, String lsn) {
+    return new HistoryFiles.Fork(timeline, Lsn.parse(lsn));
+  }
+}

@@ -1,0 +1,95 @@
+package dev.primacy.chaos.bench;
+
+import dev.primacy.chaos.ClusterUnderTest;
+import dev.primacy.localcluster.LocalCluster;
+import dev.primacy.localcluster.LocalClusterLayout;
+import dev.primacy.localcluster.OsUser;
+import dev.primacy.localcluster.PostgresPrograms;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** A measurement that runs on one new cluster of three nodes. */
+public abstract class OneClusterBench implements Callable<Integer> {
+  static final Duration PATIENCE = Duration.ofMinutes(3);
+
+  private static final int NODES = 3;
+
+  @Option(
+      names = "--dir",
+      paramLabel = "DIR",
+      description = "A new or empty directory for all files. Default: a temporary one.")
+  private @Nullable Path dir;
+
+  final PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
+
+  /** Refuses wrong options, before anything is started. */
+  abstract void checkOptions();
+
+  boolean needsNetworks() {
+    return false;
+  }
+
+  boolean needsTls() {
+    return false;
+  }
+
+  /** Prints the figures, and returns whether the cluster did all that it must. */
+  abstract boolean measure(ClusterUnderTest ground) throws IOException, SQLException;
+
+  @Override
+  public Integer call() throws IOException, SQLException {
+    checkOptions();
+    Path directory =
+        dir == null ? Files.createTempDirectory("primacy-bench-") : dir.toAbsolutePath();
+    FailoverBench.requireNew(directory);
+    Path programs = PostgresPrograms.find().orElseThrow(FailoverBench::noPostgres);
+    LocalClusterLayout.Wish wish =
+        new LocalClusterLayout.Wish(
+            directory,
+            programs,
+            OsUser.forCaller(),
+            NODES,
+            false,
+            LocalClusterLayout.Wish.ANY_NUMBER,
+            needsTls());
+    FailoverBench.rehearse(wish, out); // it removes the directory again
+    ClusterUnderTest ground = ClusterUnderTest.prepare(wish, needsNetworks());
+    Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(ground::close));
+    out.println(MachineInfo.here());
+    ground.cluster().start(PATIENCE, out::println);
+    boolean isGood = measure(ground);
+    ground.close();
+    if (isGood) {
+      ground.cluster().removeFiles(); // otherwise the logs are needed
+    }
+    return isGood ? Exit.DONE.code() : Exit.FAILED.code();
+  }
+
+  static void requireAtMost(String option, int value, int most) {
+    if (value < 1 || value > most) {
+      throw new CommandFailure(Exit.USAGE, option + " takes a number from 1 to " + most);
+    }
+  }
+
+  /** Waits until all managers and nodes are well, and returns the epoch. */
+  public static long awaitWell(LocalCluster cluster) {
+    cluster.awaitManagers(PATIENCE);
+    return cluster.awaitSteady(PATIENCE, _ -> {}).getEpoch();
+  }
+
+  /** Returns the value that so many percent do not exceed. */
+  static long percentile(List<Long> values, int percent) {
+    return values.stream().sorted().toList().get(Math.ceilDiv(values.size() * percent, 100) - 1);
+  }
+}

@@ -1,0 +1,80 @@
+package dev.primacy.chaos.bench;
+
+import dev.primacy.chaos.BusyCores;
+import dev.primacy.chaos.ClusterUnderTest;
+import dev.primacy.chaos.VerdictPoller;
+import dev.primacy.localcluster.AcknowledgedWriter;
+import dev.primacy.localcluster.LocalCluster;
+import java.lang.management.ManagementFactory;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.concurrent.locks.LockSupport;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Checks that no failover happens while all cores of the machine are busy. */
+@Command(
+    name = "saturation",
+    mixinStandardHelpOptions = true,
+    description = {
+      "Keeps every core busy without any fault, and checks that there is no failover.",
+      "Exit code 1: there was a failover, or an acknowledged row is missing."
+    })
+public final class SaturationBench extends OneClusterBench {
+  private static final Duration WRITE_PAUSE = Duration.ofMillis(1);
+  private static final Duration LOOK = Duration.ofSeconds(1);
+
+  private static final int MOST_MINUTES = 24 * 60;
+
+  @Option(
+      names = "--minutes",
+      paramLabel = "N",
+      description = "How many minutes to run. Default: 3.")
+  private int minutes = 3;
+
+  @Override
+  void checkOptions() {
+    requireAtMost("--minutes", minutes, MOST_MINUTES);
+  }
+
+  @Override
+  boolean measure(ClusterUnderTest ground) throws SQLException {
+    return measure(ground, Duration.ofMinutes(minutes));
+  }
+
+  public boolean measure(ClusterUnderTest ground, Duration length) throws SQLException {
+    LocalCluster cluster = ground.cluster();
+
+    long epoch = awaitWell(cluster);
+    double load = 0;
+    try (AcknowledgedWriter writer =
+            AcknowledgedWriter.start(cluster.connectionString(), WRITE_PAUSE);
+        VerdictPoller seen = VerdictPoller.of(cluster)) {
+      try (BusyCores cores = BusyCores.start()) {
+        out.printf("%d busy loops for %d s%n", cores.count(), length.toSeconds());
+        long until = System.nanoTime() + length.toNanos();
+        while (until - System.nanoTime() > 0) {
+          LockSupport.parkNanos(LOOK.toNanos());
+          load =
+              Math.max(load, ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
+        }
+      }
+      AcknowledgedWriter.Comparison comparison = writer.compare();
+      long failovers = awaitWell(cluster) - epoch;
+      out.printf(
+          Locale.ROOT,
+          "highest load %.1f, acknowledged %d, lost %d, longest write gap %d ms,"
+              + " interruptions %s, failovers %d, suspicions %d, verdicts %s%n",
+          load,
+          comparison.acknowledged(),
+          comparison.lost().size(),
+          writer.longestPause().toMillis(),
+          writer.gaps(),
+          failovers,
+          seen.suspicions(),
+          seen);
+      return failovers == 0 && comparison.acknowledged() > 0 && comparison.lost().isEmpty();
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package dev.primacy.simulation.scenario;
+
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.node.AgentLoop;
+import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.simulation.postgres.SimulatedDurations;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The parameters of one simulated run: the size and speed of the simulated cluster, and the faults
+ * that may occur. Times are in microseconds.
+ *
+ * @param calamity mean time between two faults
+ * @param ambush probability of a fault right after an entry of the log
+ * @param savesEvery how often a manager saves how far each node has come
+ * @param faults possible faults; one that is listed more often is more likely
+ * @param destructions how often data or an agent's memory may be lost
+ * @param lostHosts how many hosts may be lost for good
+ */
+public record Scenario(
+    long seed,
+    int nodes,
+    int managers,
+    Policy policy,
+    SimulatedDurations pace,
+    Safeguards safeguards,
+    long latency,
+    double loss,
+    long fsync,
+    long tick,
+    long heartbeat,
+    long keepAlive,
+    long election,
+    long unawareFor,
+    double lateProposals,
+    long commitEvery,
+    long calamity,
+    double ambush,
+    long longestFault,
+    long savesEvery,
+    List<SimulatedFault> faults,
+    int destructions,
+    int lostHosts,
+    long setUp,
+    long safety,
+    long liveness) {
+
+  /** Short, like all times in the simulator. */
+  public static final Duration DATA_PATIENCE = Duration.ofMillis(300);
+
+  public Scenario {
+    faults = List.copyOf(faults);
+  }
+
+  /** Heartbeats are shorter than in production, like all other times in the simulator. */
+  public AgentLoop.Pace agentPace() {
+    Duration beat = Duration.ofNanos(heartbeat * 1000);
+    return new AgentLoop.Pace(beat, beat.dividedBy(5), beat.dividedBy(5), beat);
+  }
+
+  /** Creates a scenario from the seed. Each has a few kinds of faults, at its own rates. */
+  public static Scenario drawn(long seed) {
+    return ScenarioDraft.wide(seed).build();
+  }
+}

@@ -1,0 +1,414 @@
+package dev.primacy.simulation.scenario;
+
+import dev.primacy.core.cluster.AsyncFallbackPolicy;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.Policy.Automation;
+import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.simulation.engine.Dice;
+import dev.primacy.simulation.postgres.SimulatedDurations;
+import dev.primacy.simulation.postgres.SimulatedWalRecord;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Builds the {@link Scenario} of a simulated run. Every value is drawn from the seed, unless a test
+ * sets it.
+ */
+public final class ScenarioDraft {
+
+  private static final long MILLI = 1000;
+
+  /** These have a random generator of their own, so that the canaries keep their scenarios. */
+  private static final List<SimulatedFault> DRAWN_APART =
+      List.of(
+          SimulatedFault.FORCED_FAILOVER,
+          SimulatedFault.SHUT_PORT,
+          SimulatedFault.LOSE_MANAGERS,
+          SimulatedFault.LATE_VOLUME,
+          SimulatedFault.POWER_CUT,
+          SimulatedFault.CHANGE_SETTING,
+          SimulatedFault.STREAM_AS_STANDBY,
+          SimulatedFault.REMOVE_NODE);
+
+  private static final List<SimulatedFault> DESTRUCTIVE =
+      List.of(
+          SimulatedFault.LOSE_STATE_FILE,
+          SimulatedFault.WIPE_DATA,
+          SimulatedFault.REPLACE_HOST,
+          SimulatedFault.RESTORE_HOST,
+          SimulatedFault.RESTORE_DATA);
+
+  private final long seed;
+  private long walKept;
+  private final Dice dice;
+  private int nodes;
+  private int managers;
+  private int required;
+  private AsyncFallbackPolicy degrade;
+  private long lossBound;
+  private Optional<Policy.Lease> lease;
+  private Policy.Budget budget;
+  private long drop;
+  private long grace;
+  private long caughtUp;
+  private long reload;
+  private long step;
+  private long replay;
+  private long promotion;
+  private final long retry;
+  private long senderTimeout;
+  private Safeguards safeguards = Safeguards.ALL;
+  private double loss;
+  private long heartbeat;
+  private long unawareFor;
+  private double lateProposals;
+  private long commitEvery;
+  private long calamity;
+  private double ambush;
+  private long longestFault;
+  private long savesEvery = 300 * MILLI;
+  private List<SimulatedFault> faults;
+  private int destructions;
+  private int lostHosts;
+  private long setUp;
+  private long safety;
+  private long liveness;
+  private Optional<Duration> isolationLimit;
+
+  private ScenarioDraft(long seed) {
+    this.seed = seed;
+    dice = new Dice(seed * 0x9E3779B97F4A7C15L + 1);
+    nodes = 2 + dice.below(4);
+    managers = dice.oneOf(List.of(1, 3, 3));
+    required = dice.oneOf(List.of(0, 1, 1, 1, 1, 2, 2));
+    degrade =
+        dice.oneOf(
+            List.of(
+                new AsyncFallbackPolicy.Never(),
+                new AsyncFallbackPolicy.BySize(),
+                new AsyncFallbackPolicy.After(Duration.ofMillis(dice.between(100, 800)))));
+    lossBound = dice.chance(0.5) ? 0 : 2000;
+    lease = someLease();
+    budget = someBudget();
+    drop = dice.between(100, 400);
+    grace = dice.between(300, 800);
+    caughtUp = dice.between(96, 10_000);
+    reload = dice.between(100, 2000);
+    step = dice.between(200, 2000);
+    replay = dice.between(100, 3000);
+    retry = dice.between(2000, 20_000);
+    senderTimeout = dice.between(200, 800) * MILLI;
+    loss = dice.chance(0.5) ? 0 : 0.02;
+    heartbeat = dice.between(60, 150) * MILLI;
+    unawareFor = dice.between(100, 2000) * MILLI;
+    lateProposals = dice.chance(0.5) ? 0 : 0.3;
+    commitEvery = dice.between(10, 60) * MILLI;
+    calamity = dice.between(50, 600) * MILLI;
+    ambush = dice.chance(0.5) ? 0 : 0.2;
+    longestFault = dice.between(200, 3000) * MILLI;
+    faults = someFaults();
+    destructions = dice.oneOf(List.of(1, 1, 2, 2, 3, 6));
+    lostHosts = dice.oneOf(List.of(1, 1, 1, 2));
+    setUp = dice.chance(0.1) ? 0 : 10_000 * MILLI;
+    safety = dice.between(2000, 5000) * MILLI;
+    liveness = 60_000 * MILLI;
+    isolationLimit = Optional.of(Duration.ofMillis(heartbeat * 4 / MILLI));
+    walKept = someWalKept();
+  }
+
+  /** Creates a scenario with a few kinds of faults, and enough time to recover afterwards. */
+  static ScenarioDraft wide(long seed) {
+    ScenarioDraft draft = new ScenarioDraft(seed);
+    // A slow standby could never catch up with a primary that keeps only a few records.
+    return draft.walKept == Long.MAX_VALUE && new Dice(seed ^ 0x510E527FADE682D1L).chance(0.15)
+        ? draft.slowed()
+        : draft;
+  }
+
+  /** Creates a scenario in which everything is slow, and nothing fails. */
+  static ScenarioDraft slowWithoutFaults(long seed) {
+    ScenarioDraft draft = new ScenarioDraft(seed).slowed().withoutLease();
+    draft.faults = List.of();
+    draft.loss = 0;
+    draft.lateProposals = 0;
+    draft.caughtUp = Long.MAX_VALUE;
+    draft.walKept = Long.MAX_VALUE;
+    draft.isolationLimit = Optional.empty();
+    return draft;
+  }
+
+  /**
+   * Makes every step of the hosts slow, promotions longer than the grace, and replay lag behind.
+   */
+  private ScenarioDraft slowed() {
+    Dice own = new Dice(seed ^ 0x9B05688C2B3E6C1FL);
+    step *= own.between(2, 8);
+    reload *= own.between(2, 8);
+    replay = own.between(10, 100) * MILLI;
+    promotion = own.between(10, 2 * grace) * MILLI;
+    return this;
+  }
+
+  /**
+   * Creates a small scenario in which much happens in a short time: one manager, three nodes, and
+   * only the given faults, in quick succession. It does not wait for the cluster to recover.
+   */
+  public static ScenarioDraft tight(long seed, SimulatedFault... faults) {
+    ScenarioDraft draft = new ScenarioDraft(seed);
+    Dice dice = draft.dice;
+    draft.nodes = 3;
+    draft.managers = 1;
+    draft.required = 1;
+    draft.degrade = new AsyncFallbackPolicy.Never();
+    draft.drop = dice.between(10, 100);
+    draft.grace = dice.between(50, 200);
+    draft.loss = 0;
+    draft.heartbeat = dice.between(10, 40) * MILLI;
+    draft.lateProposals = 0;
+    draft.commitEvery = dice.between(3, 15) * MILLI;
+    draft.calamity = dice.between(10, 100) * MILLI;
+    draft.ambush = dice.oneOf(List.of(0.0, 0.2, 0.5));
+    draft.savesEvery = 0;
+    draft.longestFault = dice.between(50, 800) * MILLI;
+    draft.faults = List.of(faults);
+    draft.destructions = 20;
+    draft.setUp = 10_000 * MILLI;
+    draft.safety = dice.between(500, 2000) * MILLI;
+    draft.liveness = 0;
+    draft.isolationLimit = Optional.empty();
+    draft.walKept = Long.MAX_VALUE;
+    return draft;
+  }
+
+  /**
+   * Draws the kinds of faults. It takes only some, because fewer bugs are found when all occur
+   * together. It leaves out the combinations that docs/reference/known-gaps.md lists.
+   */
+  private List<SimulatedFault> someFaults() {
+    List<SimulatedFault> some = new ArrayList<>();
+    double share = dice.oneOf(List.of(0.15, 0.3, 0.6));
+    Dice apart = new Dice(seed ^ 0x5DEECE66DL);
+    for (SimulatedFault fault : SimulatedFault.values()) {
+      // Managers recognize a restored host only by what they remember of it.
+      if (fault != SimulatedFault.RESTORE_AFTER_OUTAGE
+          && (DRAWN_APART.contains(fault) ? apart : dice).chance(share)) {
+        some.add(fault);
+      }
+    }
+    // If a host is lost and also the data of another one, the rest can mostly prove nothing.
+    if (some.contains(SimulatedFault.LOSE_HOST) && dice.chance(0.8)) {
+      some.removeAll(DESTRUCTIVE);
+    }
+    if (some.contains(SimulatedFault.RESTORE_HOST) || some.contains(SimulatedFault.RESTORE_DATA)) {
+      some.remove(SimulatedFault.LOSE_MANAGERS);
+      some.remove(SimulatedFault.STRAY_ORDER);
+    }
+    // Only a manager that saw a stranger's acknowledgements, and still runs, can protect them.
+    if (managers > 1
+        || some.contains(SimulatedFault.CRASH_MANAGER)
+        || some.contains(SimulatedFault.LOSE_MANAGERS)) {
+      some.remove(SimulatedFault.STREAM_AS_STANDBY);
+    }
+    return some;
+  }
+
+  /** A few scenarios have a small failover budget. There failovers are delayed. */
+  private Policy.Budget someBudget() {
+    Dice own = new Dice(seed ^ 0x6C62272E07BB0142L);
+    return own.chance(0.2)
+        ? new Policy.Budget(1 + own.below(3), Duration.ofMillis(own.between(500, 5000)))
+        : new Policy.Budget(Integer.MAX_VALUE, Duration.ofDays(1));
+  }
+
+  private Optional<Policy.Lease> someLease() {
+    Dice own = new Dice(seed ^ 0x2545F4914F6CDD1DL);
+    return own.chance(0.5) ? Optional.of(leaseOf(own.between(300, 1500))) : Optional.empty();
+  }
+
+  /** The margin covers the drift between clocks, and the agent's last actions. */
+  private static Policy.Lease leaseOf(long millis) {
+    return new Policy.Lease(Duration.ofMillis(millis), Duration.ofMillis(millis / 10 + 5));
+  }
+
+  public ScenarioDraft safeguards(Safeguards some) {
+    safeguards = some;
+    return this;
+  }
+
+  public ScenarioDraft nodes(int number) {
+    nodes = number;
+    return this;
+  }
+
+  ScenarioDraft managers(int number) {
+    managers = number;
+    return this;
+  }
+
+  public ScenarioDraft required(int number) {
+    required = number;
+    return this;
+  }
+
+  ScenarioDraft degradesAfterMillis(long millis) {
+    degrade = new AsyncFallbackPolicy.After(Duration.ofMillis(millis));
+    return this;
+  }
+
+  ScenarioDraft lossBound(long bytes) {
+    lossBound = bytes;
+    return this;
+  }
+
+  ScenarioDraft leaseMillis(long millis) {
+    lease = Optional.of(leaseOf(millis));
+    return this;
+  }
+
+  ScenarioDraft withoutLease() {
+    lease = Optional.empty();
+    return this;
+  }
+
+  ScenarioDraft reloadsInMillis(long millis) {
+    reload = millis * MILLI;
+    return this;
+  }
+
+  public ScenarioDraft actsInMillis(long millis) {
+    step = millis * MILLI;
+    return this;
+  }
+
+  ScenarioDraft ambushes(double share) {
+    ambush = share;
+    return this;
+  }
+
+  ScenarioDraft faultsLastMillis(long most) {
+    longestFault = most * MILLI;
+    return this;
+  }
+
+  ScenarioDraft commitsEveryMillis(long millis) {
+    commitEvery = millis * MILLI;
+    return this;
+  }
+
+  ScenarioDraft senderTimeoutMillis(long millis) {
+    senderTimeout = millis * MILLI;
+    return this;
+  }
+
+  ScenarioDraft lateProposals(double share) {
+    lateProposals = share;
+    return this;
+  }
+
+  ScenarioDraft unawareForMillis(long millis) {
+    unawareFor = millis * MILLI;
+    return this;
+  }
+
+  /** Lets a manager forget with each restart how far the nodes had come. */
+  ScenarioDraft forgetfulManagers() {
+    savesEvery = Long.MAX_VALUE;
+    return this;
+  }
+
+  ScenarioDraft setUpMillis(long millis) {
+    setUp = millis * MILLI;
+    return this;
+  }
+
+  ScenarioDraft livenessMillis(long millis) {
+    liveness = millis * MILLI;
+    return this;
+  }
+
+  public Scenario build() {
+    Times times =
+        new Times(
+            Duration.ofMillis(Math.max(60, heartbeat * 4 / MILLI)),
+            Duration.ofMillis(grace),
+            Duration.ofMillis(drop),
+            Duration.ofSeconds(2),
+            caughtUp);
+    return new Scenario(
+        seed,
+        nodes,
+        managers,
+        new Policy(
+            Math.min(nodes - 1, required),
+            degrade,
+            lossBound,
+            Automation.AUTOMATIC,
+            times,
+            lease,
+            budget,
+            isolationLimit),
+        pace(),
+        safeguards,
+        dice.between(100, 1000),
+        loss,
+        dice.between(100, 2000),
+        Math.max(5000, heartbeat / 3),
+        heartbeat,
+        dice.between(200_000, 1_500_000),
+        dice.between(50_000, 300_000),
+        unawareFor,
+        lateProposals,
+        commitEvery,
+        calamity,
+        ambush,
+        longestFault,
+        savesEvery,
+        faults,
+        destructions,
+        mayLose(),
+        setUp,
+        safety,
+        liveness);
+  }
+
+  /** Limits the number of lost hosts, so that the policy still allows the rest to write. */
+  private int mayLose() {
+    boolean mayDegrade = degrade.waitWith(nodes - 1).isPresent();
+    int spare = nodes - 1 - (mayDegrade ? 0 : Math.min(nodes - 1, required));
+    return Math.min(lostHosts, spare);
+  }
+
+  private SimulatedDurations pace() {
+    return new SimulatedDurations(
+        step,
+        dice.between(50, 500),
+        reload,
+        replay,
+        someStart(dice.between(1000, 30_000)),
+        promotion,
+        retry,
+        dice.between(50_000, 200_000),
+        senderTimeout,
+        SimulatedWalRecord.BYTES * dice.between(1, 64),
+        60,
+        walKept);
+  }
+
+  /**
+   * In some runs, recovery takes longer than the managers wait for an effect. A few recoveries take
+   * eight times as long as the others. Even these end before the run does.
+   */
+  private long someStart(long usual) {
+    Dice own = new Dice(seed ^ 0x1F83D9ABFB41BD6BL);
+    return walKept == Long.MAX_VALUE && own.chance(0.15) ? own.between(100_000, 600_000) : usual;
+  }
+
+  /** In some runs, a standby that was away for a while finds that its WAL was removed. */
+  private long someWalKept() {
+    Dice own = new Dice(seed ^ 0x3C6EF372FE94F82BL);
+    return own.chance(0.2) ? SimulatedWalRecord.BYTES * own.between(3, 40) : Long.MAX_VALUE;
+  }
+}

@@ -1,0 +1,136 @@
+package dev.primacy.simulation.search;
+
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.evidence.FencingEvidence;
+import dev.primacy.core.durability.Reign;
+import dev.primacy.core.cluster.ReplicatedCommand;
+
+/**
+ * Counts the events of one simulated run, such as failovers. A run in which little happened proves
+ * little.
+ */
+public final class RunStatistics {
+
+  private int begun;
+  private int promoted;
+  private int reinstated;
+  private int outlived;
+  private int confirmed;
+  private int rules;
+  private int rebuilt;
+  private int faults;
+  private int recovered;
+
+  public void appended(ReplicatedCommand command, ClusterState after) {
+    switch (command) {
+      case ReplicatedCommand.BeginEpoch _,
+          ReplicatedCommand.BeginForcedFailover _,
+          ReplicatedCommand.StopPrimary _ ->
+          begun++;
+      case ReplicatedCommand.Choose c -> {
+        if (c.choice().origin() == Reign.Origin.PROMOTED) {
+          promoted++;
+        } else {
+          reinstated++;
+        }
+        if (c.choice().fences().stream().anyMatch(f -> f instanceof FencingEvidence.LeaseExpired)) {
+          outlived++;
+        }
+      }
+      case ReplicatedCommand.Confirm _ -> confirmed++;
+      case ReplicatedCommand.ActivateRule _ -> rules++;
+      case ReplicatedCommand.OrderRebuild _ -> rebuilt++;
+      case ReplicatedCommand.Register _,
+          ReplicatedCommand.UpdateSettings _,
+          ReplicatedCommand.Bootstrap _,
+          ReplicatedCommand.Bootstrapped _,
+          ReplicatedCommand.PrepareSwitchover _,
+          ReplicatedCommand.CancelSwitchover _,
+          ReplicatedCommand.BeginSwitchoverEpoch _,
+          ReplicatedCommand.MeasureLoss _,
+          ReplicatedCommand.ChangeRule _,
+          ReplicatedCommand.GrantSyncStandby _,
+          ReplicatedCommand.RemoveNode _,
+          ReplicatedCommand.ResumeFailovers _ -> {}
+    }
+  }
+
+  public void fault() {
+    faults++;
+  }
+
+  public void recovered() {
+    recovered++;
+  }
+
+  /** Returns the counts of this run. */
+  public Numbers numbers(long events, long acknowledged) {
+    return new Numbers(
+        1,
+        events,
+        faults,
+        begun,
+        promoted,
+        reinstated,
+        outlived,
+        confirmed,
+        rules,
+        rebuilt,
+        recovered,
+        acknowledged,
+        0);
+  }
+
+  /** The summed counts of several runs. */
+  public record Numbers(
+      long runs,
+      long events,
+      long faults,
+      long begun,
+      long promoted,
+      long reinstated,
+      long outlived,
+      long confirmed,
+      long rules,
+      long rebuilt,
+      long recovered,
+      long acknowledged,
+      long excused) {
+
+    static final Numbers NONE = new Numbers(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
+
+    Numbers plus(Numbers other) {
+      return new Numbers(
+          runs + other.runs,
+          events + other.events,
+          faults + other.faults,
+          begun + other.begun,
+          promoted + other.promoted,
+          reinstated + other.reinstated,
+          outlived + other.outlived,
+          confirmed + other.confirmed,
+          rules + other.rules,
+          rebuilt + other.rebuilt,
+          recovered + other.recovered,
+          acknowledged + other.acknowledged,
+          excused + other.excused);
+    }
+
+    public Numbers asExcused() {
+      return new Numbers(
+          runs,
+          events,
+          faults,
+          begun,
+          promoted,
+          reinstated,
+          outlived,
+          confirmed,
+          rules,
+          rebuilt,
+          recovered,
+          acknowledged,
+          1);
+    }
+  }
+}

@@ -1,0 +1,351 @@
+package dev.primacy.simulation.scenario;
+
+import static dev.primacy.simulation.scenario.ScenarioDraft.tight;
+import static dev.primacy.simulation.scenario.SimulatedFault.BLOCK_REPLAY;
+import static dev.primacy.simulation.scenario.SimulatedFault.CHANGE_LEADER;
+import static dev.primacy.simulation.scenario.SimulatedFault.CHANGE_SETTING;
+import static dev.primacy.simulation.scenario.SimulatedFault.CRASH_AGENT;
+import static dev.primacy.simulation.scenario.SimulatedFault.CRASH_MANAGER;
+import static dev.primacy.simulation.scenario.SimulatedFault.CUT_FROM_MANAGERS;
+import static dev.primacy.simulation.scenario.SimulatedFault.CUT_NODE;
+import static dev.primacy.simulation.scenario.SimulatedFault.CUT_ONE_WAY;
+import static dev.primacy.simulation.scenario.SimulatedFault.FALSE_SUSPICION;
+import static dev.primacy.simulation.scenario.SimulatedFault.FORCED_FAILOVER;
+import static dev.primacy.simulation.scenario.SimulatedFault.FREEZE_AGENT;
+import static dev.primacy.simulation.scenario.SimulatedFault.FREEZE_SERVER;
+import static dev.primacy.simulation.scenario.SimulatedFault.KILL_POSTMASTER;
+import static dev.primacy.simulation.scenario.SimulatedFault.KILL_SERVER;
+import static dev.primacy.simulation.scenario.SimulatedFault.LATE_VOLUME;
+import static dev.primacy.simulation.scenario.SimulatedFault.LOSE_MANAGERS;
+import static dev.primacy.simulation.scenario.SimulatedFault.LOSE_STATE_FILE;
+import static dev.primacy.simulation.scenario.SimulatedFault.OVERLOAD_SERVER;
+import static dev.primacy.simulation.scenario.SimulatedFault.POWER_OFF;
+import static dev.primacy.simulation.scenario.SimulatedFault.PROMOTE_BY_HAND;
+import static dev.primacy.simulation.scenario.SimulatedFault.REPLACE_HOST;
+import static dev.primacy.simulation.scenario.SimulatedFault.RESTORE_AFTER_OUTAGE;
+import static dev.primacy.simulation.scenario.SimulatedFault.RESTORE_DATA;
+import static dev.primacy.simulation.scenario.SimulatedFault.RESTORE_HOST;
+import static dev.primacy.simulation.scenario.SimulatedFault.SHUT_PORT;
+import static dev.primacy.simulation.scenario.SimulatedFault.STRAY_ORDER;
+import static dev.primacy.simulation.scenario.SimulatedFault.STREAM_AS_STANDBY;
+import static dev.primacy.simulation.scenario.SimulatedFault.WIPE_DATA;
+
+import dev.primacy.core.safeguard.Safeguard;
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.function.LongFunction;
+
+/**
+ * For each safeguard, the kind of scenario that shows its absence soonest. A wide scenario finds
+ * most of them, but some only once in ten thousand seeds. Each of these has mainly the faults
+ * against which the safeguard protects.
+ */
+public final class CanaryWorlds {
+
+  private static final SortedMap<Safeguard, LongFunction<ScenarioDraft>> WORLDS = worlds();
+
+  private CanaryWorlds() {}
+
+  public static SortedSet<Safeguard> safeguards() {
+    return Collections.unmodifiableSortedSet(new java.util.TreeSet<>(WORLDS.keySet()));
+  }
+
+  public static ScenarioDraft of(Safeguard safeguard, long seed) {
+    LongFunction<ScenarioDraft> world = WORLDS.get(safeguard);
+    if (world == null) {
+      throw new IllegalArgumentException("no world for " + safeguard);
+    }
+    return world.apply(seed);
+  }
+
+  private static SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds() {
+    SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds = new TreeMap<>();
+    log(worlds);
+    detector(worlds);
+    manager(worlds);
+    nodes(worlds);
+    leases(worlds);
+    shell(worlds);
+    host(worlds);
+    return worlds;
+  }
+
+  private static void log(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
+    worlds.put(
+        Safeguard.COMPARE_AND_SET,
+        s ->
+            tight(s, CHANGE_LEADER, FALSE_SUSPICION, LOSE_STATE_FILE)
+                .managers(3)
+                .lateProposals(0.8)
+                .unawareForMillis(2000));
+    worlds.put(
+        Safeguard.ONE_CHOICE_PER_EPOCH,
+        s ->
+            tight(s, CHANGE_LEADER, FALSE_SUSPICION, KILL_SERVER, CUT_NODE)
+                .managers(3)
+                .lateProposals(0.8)
+                .unawareForMillis(2000));
+    worlds.put(
+        Safeguard.UNIQUE_GRANTS,
+        s -> tight(s, WIPE_DATA, REPLACE_HOST, KILL_SERVER, FALSE_SUSPICION));
+    worlds.put(
+        Safeguard.FORCE_LASTS_ONE_EPOCH,
+        s -> tight(s, FORCED_FAILOVER, FALSE_SUSPICION, POWER_OFF, CUT_NODE, KILL_SERVER));
+  }
+
+  private static void shell(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
+    worlds.put(
+        Safeguard.COMMAND_BOUND_TO_TERM,
+        s -> alone(s).managers(3).lateProposals(0.8).unawareForMillis(2000));
+    worlds.put(Safeguard.ORDER_CARRIES_RECORD, CanaryWorlds::forgotten);
+    worlds.put(Safeguard.RECOVERY_FENCES_OLD_MANAGERS, s -> forgotten(s).managers(3).ambushes(0.5));
+    worlds.put(Safeguard.RECOVERY_WAITS_FOR_MISSING_NODES, CanaryWorlds::forgotten);
+  }
+
+  /** The managers lose all their data again and again, while failovers are under way. */
+  private static ScenarioDraft forgotten(long seed) {
+    return tight(
+        seed, LOSE_MANAGERS, FREEZE_AGENT, CRASH_AGENT, FALSE_SUSPICION, KILL_SERVER, POWER_OFF);
+  }
+
+  /** The fault is in the processes that watch the primary, not in the primary. */
+  private static void detector(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
+    worlds.put(
+        Safeguard.ALIVE_IF_ONE_MANAGER_CONNECTS,
+        s -> tight(s, FREEZE_AGENT, CRASH_AGENT, CUT_ONE_WAY).managers(3).faultsLastMillis(2000));
+    worlds.put(
+        Safeguard.ALIVE_IF_STANDBY_RECEIVES,
+        s -> tight(s, OVERLOAD_SERVER, FREEZE_AGENT, CUT_FROM_MANAGERS).faultsLastMillis(2000));
+    worlds.put(
+        Safeguard.ALIVE_IF_STANDBY_CONNECTS,
+        s ->
+            tight(s, CUT_FROM_MANAGERS, FREEZE_AGENT)
+                .commitsEveryMillis(1000)
+                .faultsLastMillis(2000));
+    worlds.put(
+        Safeguard.UNREACHABLE_NEEDS_MAJORITY,
+        s ->
+            tight(s, CUT_ONE_WAY, CUT_ONE_WAY, OVERLOAD_SERVER, FREEZE_AGENT)
+                .managers(3)
+                .faultsLastMillis(2000));
+  }
+
+  private static void manager(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
+    worlds.put(
+        Safeguard.BARRIER_BEFORE_ACTIVATION,
+        s -> tight(s, CUT_ONE_WAY, FREEZE_SERVER, KILL_SERVER, POWER_OFF).degradesAfterMillis(30));
+    worlds.put(
+        Safeguard.ASYNC_FLOOR,
+        s ->
+            tight(s, FREEZE_SERVER, CUT_NODE, KILL_SERVER, FALSE_SUSPICION)
+                .degradesAfterMillis(20)
+                .lossBound(1_000_000));
+    worlds.put(
+        Safeguard.PROVE_PENDING_RULES,
+        s -> tight(s, CUT_ONE_WAY, FREEZE_AGENT, KILL_SERVER, FREEZE_SERVER));
+    worlds.put(Safeguard.PROVE_EVERY_EPOCH, CanaryWorlds::everything);
+    worlds.put(
+        Safeguard.STANDBY_DATA_INTACT,
+        s -> tight(s, RESTORE_HOST, RESTORE_DATA, KILL_SERVER, FALSE_SUSPICION));
+    worlds.put(
+        Safeguard.DETECT_RESTORED_HOST,
+        s -> tight(s, RESTORE_HOST, RESTORE_DATA, KILL_SERVER, FALSE_SUSPICION));
+    worlds.put(
+        Safeguard.PRIMARY_DATA_INTACT,
+        s -> tight(s, RESTORE_HOST, RESTORE_DATA, KILL_SERVER, FALSE_SUSPICION));
+    worlds.put(
+        Safeguard.REINSTATEMENT_NEEDS_MARKER,
+        s -> tight(s, FALSE_SUSPICION, FALSE_SUSPICION, FALSE_SUSPICION, POWER_OFF, WIPE_DATA));
+    worlds.put(
+        Safeguard.UNUSED_GRANT_COUNTS,
+        s ->
+            tight(s, WIPE_DATA, FALSE_SUSPICION, FALSE_SUSPICION, CUT_NODE, FREEZE_AGENT)
+                .livenessMillis(16_000));
+    worlds.put(
+        Safeguard.STANDBY_HOLDS_ACKNOWLEDGED,
+        s -> tight(s, STREAM_AS_STANDBY, FREEZE_SERVER, CUT_ONE_WAY, POWER_OFF));
+    worlds.put(Safeguard.DETACH_BEFORE_COUNTING, CanaryWorlds::everything);
+    worlds.put(
+        Safeguard.REINSTATE_ON_HIGHEST_TIMELINE,
+        s ->
+            tight(
+                    s,
+                    CUT_FROM_MANAGERS,
+                    CUT_FROM_MANAGERS,
+                    FREEZE_AGENT,
+                    FALSE_SUSPICION,
+                    FALSE_SUSPICION,
+                    CUT_NODE)
+                .ambushes(0.5));
+    worlds.put(Safeguard.CHOOSE_HIGHEST_POSITION, CanaryWorlds::everything);
+    worlds.put(Safeguard.COMPLETENESS_BEFORE_CHOICE, CanaryWorlds::everything);
+    worlds.put(Safeguard.FENCE_BEFORE_CHOICE, CanaryWorlds::unheard);
+    // The primary goes on, but nobody hears its agent.
+    worlds.put(
+        Safeguard.FORCE_NEEDS_PRIMARY_DOWN,
+        s -> tight(s, FORCED_FAILOVER, CRASH_AGENT, FREEZE_AGENT, CUT_FROM_MANAGERS).ambushes(0.2));
+    worlds.put(Safeguard.FORCE_RECHECKS_LOSS, CanaryWorlds::ordered);
+    worlds.put(Safeguard.WAIT_FOR_LEASE_EXPIRY, CanaryWorlds::alone);
+    worlds.put(
+        Safeguard.NEW_LEADER_ASSUMES_LEASE, s -> alone(s).managers(3).unawareForMillis(2000));
+    worlds.put(
+        Safeguard.LEASE_NEEDS_PROVEN_LEADER,
+        s ->
+            tight(s, CHANGE_LEADER, CUT_ONE_WAY, SHUT_PORT, CUT_ONE_WAY, FALSE_SUSPICION)
+                .nodes(2)
+                .required(0)
+                .lossBound(1_000_000)
+                .leaseMillis(200)
+                .faultsLastMillis(2000)
+                .managers(3)
+                .unawareForMillis(2000));
+  }
+
+  private static void nodes(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
+    worlds.put(Safeguard.WAIT_FOR_DATA_DIRECTORY, s -> tight(s, LATE_VOLUME));
+    worlds.put(
+        Safeguard.REFUSE_OLDER_ORDERS, s -> tight(s, STRAY_ORDER, FALSE_SUSPICION, KILL_SERVER));
+    worlds.put(
+        Safeguard.REFUSE_ORDERS_BEFORE_ENROLMENT,
+        s ->
+            tight(s, LOSE_STATE_FILE, STRAY_ORDER, STRAY_ORDER, STRAY_ORDER, FALSE_SUSPICION)
+                .ambushes(0.2));
+    // Faults begin during the bootstrap: a host that is restored to that time starts its old data
+    // as a primary.
+    worlds.put(
+        Safeguard.ORDER_NEEDS_PROVEN_LEADER,
+        s -> tight(s, RESTORE_HOST, RESTORE_HOST, KILL_SERVER, FALSE_SUSPICION).setUpMillis(0));
+    worlds.put(
+        Safeguard.PROMOTE_ONCE_PER_EPOCH,
+        s ->
+            tight(
+                    s,
+                    RESTORE_DATA,
+                    RESTORE_DATA,
+                    RESTORE_DATA,
+                    CRASH_AGENT,
+                    CUT_FROM_MANAGERS,
+                    FALSE_SUSPICION)
+                .ambushes(0.2));
+    worlds.put(
+        Safeguard.SAVE_BEFORE_ACTING,
+        s -> tight(s, CRASH_AGENT, POWER_OFF, FALSE_SUSPICION, KILL_SERVER, CUT_NODE));
+    // An epoch has to begin just while a standby attaches.
+    worlds.put(
+        Safeguard.OBSERVE_AFTER_CHANGE,
+        s -> tight(s, FALSE_SUSPICION, FALSE_SUSPICION, CUT_NODE).actsInMillis(5).ambushes(0.5));
+    // Managers grant nothing to a standby before they have compared the end of its WAL. But a
+    // standby with a grant can still be restored from a backup.
+    worlds.put(
+        Safeguard.CHECK_HISTORY_BEFORE_ATTACH,
+        s -> tight(s, CUT_NODE, RESTORE_AFTER_OUTAGE, RESTORE_AFTER_OUTAGE).nodes(2));
+  }
+
+  private static void leases(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
+    worlds.put(Safeguard.STOP_AT_LEASE_EXPIRY, CanaryWorlds::alone);
+    worlds.put(Safeguard.ASYNC_RULE_NEEDS_LEASE, CanaryWorlds::alone);
+  }
+
+  /**
+   * Only the primary acknowledges commits, under short leases, and it is cut off again and again.
+   */
+  private static ScenarioDraft alone(long seed) {
+    return tight(
+            seed,
+            CUT_FROM_MANAGERS,
+            CUT_NODE,
+            CUT_NODE,
+            CHANGE_LEADER,
+            FALSE_SUSPICION,
+            CRASH_MANAGER)
+        .required(0)
+        .lossBound(1_000_000)
+        .leaseMillis(200)
+        .faultsLastMillis(2000);
+  }
+
+  private static void host(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
+    worlds.put(
+        Safeguard.DETACH_ENDS_WAL_RECEIVER,
+        s -> tight(s, BLOCK_REPLAY, BLOCK_REPLAY, FALSE_SUSPICION, CUT_FROM_MANAGERS, KILL_SERVER));
+    worlds.put(
+        Safeguard.START_AS_STANDBY,
+        s -> tight(s, KILL_SERVER, FALSE_SUSPICION, CUT_NODE, CUT_ONE_WAY));
+    worlds.put(
+        Safeguard.PROVE_RULE_LOADED,
+        s ->
+            tight(s, CUT_ONE_WAY, KILL_SERVER, FREEZE_SERVER)
+                .reloadsInMillis(60)
+                .degradesAfterMillis(30));
+    worlds.put(
+        Safeguard.TIMELINE_NUMBER_IS_EPOCH, s -> tight(s, KILL_SERVER, FALSE_SUSPICION, CUT_NODE));
+    // A server that cannot start again loses no data, but never recovers.
+    worlds.put(
+        Safeguard.DELETE_STALE_HISTORY_FILES,
+        s ->
+            tight(s, CRASH_AGENT, CRASH_AGENT, KILL_SERVER, FALSE_SUSPICION)
+                .livenessMillis(10_000));
+    worlds.put(
+        Safeguard.SETTINGS_ON_COMMAND_LINE, s -> tight(s, CHANGE_SETTING, CUT_NODE, POWER_OFF));
+    worlds.put(Safeguard.DEAD_NEEDS_NO_PROCESSES, s -> tight(s, KILL_POSTMASTER).required(0));
+    worlds.put(
+        Safeguard.SENTINEL_RULE_ON_STANDBY,
+        s ->
+            tight(s, KILL_SERVER, KILL_SERVER, PROMOTE_BY_HAND, CUT_FROM_MANAGERS)
+                .required(0)
+                .lossBound(1_000_000));
+    worlds.put(
+        Safeguard.TIMELINE_IDS,
+        s ->
+            tight(
+                s, PROMOTE_BY_HAND, PROMOTE_BY_HAND, CUT_FROM_MANAGERS, KILL_SERVER, FREEZE_AGENT));
+    // Managers that remember a standby's last position do not accept a lower one.
+    worlds.put(
+        Safeguard.REPLAY_BEFORE_COUNTING,
+        s -> tight(s, POWER_OFF, BLOCK_REPLAY, KILL_SERVER, CRASH_MANAGER).forgetfulManagers());
+    worlds.put(Safeguard.MARKER_NEEDS_ACKNOWLEDGEMENT, CanaryWorlds::everything);
+    worlds.put(
+        Safeguard.ONE_STREAM_PER_STANDBY,
+        s ->
+            tight(s, POWER_OFF, CUT_NODE, KILL_SERVER)
+                .required(2)
+                .senderTimeoutMillis(20_000)
+                .faultsLastMillis(400));
+  }
+
+  /** No server fails, but the managers receive no reports. */
+  private static ScenarioDraft unheard(long seed) {
+    return tight(
+        seed, FALSE_SUSPICION, FALSE_SUSPICION, FREEZE_AGENT, CUT_FROM_MANAGERS, KILL_SERVER);
+  }
+
+  /** Operators order failovers while synchronous standbys are missing. */
+  private static ScenarioDraft ordered(long seed) {
+    return tight(
+        seed,
+        FORCED_FAILOVER,
+        FORCED_FAILOVER,
+        POWER_OFF,
+        CUT_NODE,
+        CUT_FROM_MANAGERS,
+        FREEZE_AGENT,
+        CRASH_AGENT,
+        KILL_SERVER);
+  }
+
+  private static ScenarioDraft everything(long seed) {
+    return tight(
+        seed,
+        KILL_SERVER,
+        POWER_OFF,
+        CUT_NODE,
+        FALSE_SUSPICION,
+        FREEZE_SERVER,
+        CRASH_AGENT,
+        FREEZE_AGENT,
+        LOSE_STATE_FILE,
+        WIPE_DATA);
+  }
+}

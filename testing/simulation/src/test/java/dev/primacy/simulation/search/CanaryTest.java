@@ -1,0 +1,187 @@
+package dev.primacy.simulation.search;
+
+import dev.primacy.simulation.ScriptedCanaryTest;
+import dev.primacy.simulation.scenario.Scenario;
+import dev.primacy.simulation.Invariants;
+import dev.primacy.simulation.scenario.CanaryWorlds;
+import dev.primacy.simulation.Simulation;
+import dev.primacy.simulation.LowestPriority;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.core.safeguard.Safeguards;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Switches off one safeguard of the production code at a time. A seed that passes with all
+ * safeguards must then break an invariant. Without such a seed, nothing shows that the safeguard is
+ * necessary.
+ *
+ * <p>Random scenarios ({@link CanaryWorlds}) find each missing safeguard except {@code
+ * REBUILD_VOIDS_GRANTS}, which needs a scripted schedule ({@link ScriptedCanaryTest}). A copy is
+ * made from a primary that holds all that was acknowledged before. So the copy holds less only if
+ * that primary is restored from a backup meanwhile.
+ *
+ * <p>Two are noticed only because a cluster does not recover: without {@code
+ * DELETE_STALE_HISTORY_FILES} and {@code UNUSED_GRANT_COUNTS}, no data is lost.
+ */
+@ExtendWith(LowestPriority.class)
+final class CanaryTest {
+
+  private static final long SEEDS = 5000;
+
+  private static final long SEEDS_WITH_ALL_SAFEGUARDS = Long.getLong("seeds.per.canary", 5);
+
+  // For each safeguard, the seed that showed the damage last time. If a change of the simulator has
+  // spoilt a seed, the search goes on from there. `make approve` records the new one.
+  private static final Path SEED_FILE = Path.of("src/test/resources/canary-seeds.txt");
+  private static final Map<String, Long> KNOWN_SEEDS = new TreeMap<>();
+
+  // Several safeguards share a world.
+  private static final Map<Scenario, SimulationResult> WITH_ALL_SAFEGUARDS =
+      new ConcurrentHashMap<>();
+
+  /**
+   * If managers forget while hosts are restored from backups, more invariants break than this
+   * safeguard protects. Only the invariant that must never break counts as a find.
+   */
+  private static final Map<Safeguard, String> BEYOND_THE_PROMISE =
+      Map.of(Safeguard.CHECK_HISTORY_BEFORE_ATTACH, "NobodyAcknowledgesWhatItLacks");
+
+  /**
+   * Other safeguards nearly always cover these: random schedules find the absence of {@code
+   * PROMOTE_NEEDS_CHOSEN_POSITION} once in 3,000 seeds, and that of {@code RULE_BEFORE_MARKER}
+   * never. The unit tests of {@code NodeController} fail without them.
+   */
+  private static final List<Safeguard> UNIT_TESTED =
+      List.of(Safeguard.PROMOTE_NEEDS_CHOSEN_POSITION, Safeguard.RULE_BEFORE_MARKER);
+
+  private static final List<Safeguard> OF_THE_DETECTOR =
+      List.of(
+          Safeguard.ALIVE_IF_ONE_MANAGER_CONNECTS,
+          Safeguard.ALIVE_IF_STANDBY_RECEIVES,
+          Safeguard.ALIVE_IF_STANDBY_CONNECTS,
+          Safeguard.UNREACHABLE_NEEDS_MAJORITY);
+
+  @BeforeAll
+  static void readSeeds() throws IOException {
+    for (String line : Files.readAllLines(SEED_FILE)) {
+      String[] words = line.split(" ", 2);
+      KNOWN_SEEDS.put(words[0], Long.valueOf(words[1]));
+    }
+  }
+
+  @AfterAll
+  static void recordSeeds() throws IOException {
+    if (Boolean.getBoolean("approve")) {
+      Files.write(
+          SEED_FILE,
+          KNOWN_SEEDS.entrySet().stream().map(e -> e.getKey() + " " + e.getValue()).toList());
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("worlds")
+  void isMissedWhenItIsTakenOut(Safeguard safeguard) throws InterruptedException {
+    Safeguards safeguards = Safeguards.allBut(safeguard);
+    Search.Findings found =
+        new Search(seed -> missing(safeguard, safeguards, seed), true)
+            .over(KNOWN_SEEDS.getOrDefault(safeguard.name(), 1L), SEEDS);
+    assertThat(found.failed()).as("nothing broke without " + safeguard).isNotEmpty();
+    SimulationResult.Failed first = found.failed().getFirst();
+    KNOWN_SEEDS.put(safeguard.name(), first.seed());
+    System.out.printf(
+        "%-32s seed %4d, %5.1f s: %s%n",
+        safeguard, first.seed(), found.seconds(), first.invariant());
+  }
+
+  /** Fails if this safeguard alone makes the difference. */
+  private static SimulationResult missing(Safeguard safeguard, Safeguards safeguards, long seed) {
+    SimulationResult without =
+        Simulation.tryOut(CanaryWorlds.of(safeguard, seed).safeguards(safeguards).build());
+    boolean found =
+        isFound(safeguard, without)
+            && !isByChance(safeguard, without)
+            && !isFound(safeguard, Simulation.tryOut(allSafeguards(safeguard, seed)));
+    return found ? without : new SimulationResult.Passed(RunStatistics.Numbers.NONE);
+  }
+
+  /** Only the detector's safeguards protect against a needless failover. */
+  private static boolean isByChance(Safeguard safeguard, SimulationResult result) {
+    return !OF_THE_DETECTOR.contains(safeguard)
+        && result instanceof SimulationResult.Failed failed
+        && failed.invariant().equals(Invariants.ServingPrimariesStay.class.getSimpleName());
+  }
+
+  private static boolean isFound(Safeguard safeguard, SimulationResult result) {
+    return result instanceof SimulationResult.Failed failed
+        && BEYOND_THE_PROMISE
+            .getOrDefault(safeguard, failed.invariant())
+            .equals(failed.invariant());
+  }
+
+  private static Scenario allSafeguards(Safeguard safeguard, long seed) {
+    return CanaryWorlds.of(safeguard, seed).build();
+  }
+
+  /** The failure that a canary finds does not occur with all safeguards. */
+  @ParameterizedTest
+  @MethodSource("worlds")
+  void holdsWithAllSafeguards(Safeguard safeguard) throws InterruptedException {
+    Search.Findings found =
+        new Search(seed -> runOnce(allSafeguards(safeguard, seed)), false)
+            .over(1, SEEDS_WITH_ALL_SAFEGUARDS);
+    List<SimulationResult.Failed> failed =
+        found.failed().stream().filter(f -> isFound(safeguard, f)).toList();
+    assertThat(failed.stream().map(SimulationResult.Failed::report)).isEmpty();
+  }
+
+  private static SimulationResult runOnce(Scenario scenario) {
+    return WITH_ALL_SAFEGUARDS.computeIfAbsent(scenario, Simulation::run);
+  }
+
+  static SortedSet<Safeguard> worlds() {
+    return CanaryWorlds.safeguards();
+  }
+
+  @Test
+  void everySafeguardHasACanary() {
+    List<Safeguard> canaries = new ArrayList<>(CanaryWorlds.safeguards());
+    canaries.addAll(ScriptedCanaryTest.SAFEGUARDS);
+    canaries.addAll(UNIT_TESTED);
+    assertThat(canaries).containsExactlyInAnyOrder(Safeguard.values());
+  }
+
+  /** The document names each safeguard, and says whether random scenarios find its absence. */
+  @Test
+  void everySafeguardIsInTheDocument() throws IOException {
+    try (Stream<String> lines = Files.lines(Path.of("../../docs/design/safety-rules.md"))) {
+      List<String> told =
+          lines
+              .filter(line -> line.startsWith("| `"))
+              .map(line -> line.split(" *\\| *", -1))
+              .map(cells -> cells[1].replace("`", "") + " " + cells[cells.length - 2])
+              .toList();
+      List<String> kept = new ArrayList<>();
+      CanaryWorlds.safeguards().forEach(safeguard -> kept.add(safeguard + " drawn"));
+      ScriptedCanaryTest.SAFEGUARDS.forEach(safeguard -> kept.add(safeguard + " written"));
+      UNIT_TESTED.forEach(safeguard -> kept.add(safeguard + " unit"));
+      assertThat(told).containsExactlyInAnyOrderElementsOf(kept);
+    }
+  }
+}
