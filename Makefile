@@ -19,7 +19,7 @@ verify: ## the same, and real failovers on PostgreSQL
 full: ## all checks and tests; needs root and the tools of .ci/tools
 	$(MVN) clean verify -Pfull
 
-it: ## one integration test (IN=agent TEST=PromotingIT)
+it: ## one integration test (IN=agent TEST=StandbyPromoterIT)
 	$(MVN) -pl $(IN) -am verify -Dtest=none $(ONE) -Dit.test='$(TEST)' -Dit.tags='(any() | none())' \
 	  -Dfailsafe.failIfNoSpecifiedTests=false $(if $(findstring acceptance,$(IN)),-Pfull)
 

@@ -19,21 +19,21 @@ final class ActivityResponder {
    * Limits the queries in progress. Each takes at most about 2 s, so an operator does not cause
    * more.
    */
-  private static final int MOST_AT_ONCE = 2;
+  private static final int MAX_CONCURRENT = 2;
 
-  private static final Logger LOG = LoggerFactory.getLogger(ActivityResponder.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(ActivityResponder.class);
 
   private final Supplier<ActivityInspector.Result> inspector;
   private final Consumer<ActivityFound> answers;
-  private final Semaphore free = new Semaphore(MOST_AT_ONCE);
+  private final Semaphore permits = new Semaphore(MAX_CONCURRENT);
 
   ActivityResponder(Supplier<ActivityInspector.Result> inspector, Consumer<ActivityFound> answers) {
     this.inspector = inspector;
     this.answers = answers;
   }
 
-  void take(QueryActivity question) {
-    if (free.tryAcquire()) {
+  void handle(QueryActivity question) {
+    if (permits.tryAcquire()) {
       Thread.ofVirtual().name("inspect").start(() -> answer(question));
     }
   }
@@ -44,11 +44,12 @@ final class ActivityResponder {
       switch (inspector.get()) {
         case ActivityInspector.Result.Found(var found) -> answer.setFound(found);
         case ActivityInspector.Result.Failed(var reason) ->
-            LOG.warn("cannot check the server for what a switchover would interrupt: {}", reason);
+            LOGGER.warn(
+                "cannot check the server for what a switchover would interrupt: {}", reason);
       }
       answers.accept(answer.build());
     } finally {
-      free.release();
+      permits.release();
     }
   }
 }

@@ -1,6 +1,7 @@
 package dev.primacy.agent;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.primacy.agent.server.LocalPostgres;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.AgentMessage;
@@ -10,15 +11,15 @@ import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.api.v1.ReportsReceived;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.TellRecord;
-import dev.primacy.core.id.Address;
 import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.id.Address;
 import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.node.AgentLoop;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.order.Lease;
 import dev.primacy.core.node.NodeController;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Lease;
 import dev.primacy.core.order.Order;
 import dev.primacy.fencing.AgentStateFile;
 import dev.primacy.fencing.LeaseFile;
@@ -28,10 +29,9 @@ import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.monitor.AcknowledgedCommitProbe;
 import dev.primacy.monitor.ActivityInspector;
+import dev.primacy.postgres.PostgresPrerequisites;
 import dev.primacy.postgres.config.DebianCluster;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.PostgresPrerequisites;
-import dev.primacy.agent.server.LocalPostgres;
 import dev.primacy.tls.TlsFiles;
 import dev.primacy.wire.ReportMapper;
 import dev.primacy.wire.ValueMapper;
@@ -57,7 +57,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Agent implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(Agent.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(Agent.class);
 
   private static final int FEATURE_LEVEL = 1;
   private static final int CERTIFICATE_SECONDS = 5;
@@ -65,15 +65,15 @@ public final class Agent implements AutoCloseable {
   private static final Duration REPORT_IS_OLD = Duration.ofSeconds(30);
 
   private final AgentSettings settings;
-  private final AgentStateFile promises;
+  private final AgentStateFile stateFile;
   private final LocalPostgres server;
   private final LeaseWatchdog leases;
   private final AgentLoopThread loop;
   private final Thread control;
   private final ManagerLinks links;
-  private final PeerProber questions;
-  private final ActivityResponder inspections;
-  private final ScheduledExecutorService redial =
+  private final PeerProber peerProber;
+  private final ActivityResponder activityResponder;
+  private final ScheduledExecutorService scheduler =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("redial").daemon().factory());
   private final HttpServer http;
@@ -82,7 +82,7 @@ public final class Agent implements AutoCloseable {
   private final AcknowledgedCommitProbe commits;
   private final RefusalsByManagers refusals;
   private final CompletableFuture<End> ended = new CompletableFuture<>();
-  private volatile Optional<AgentGauges.Told> last = Optional.empty();
+  private volatile Optional<AgentGauges.TimedReport> lastReport = Optional.empty();
   private volatile NodeSettings nodeSettings;
 
   /**
@@ -92,22 +92,22 @@ public final class Agent implements AutoCloseable {
    */
   public record End(String reason, boolean startsAgain) {}
 
-  private Agent(AgentSettings settings, Runnable onTurn) throws IOException {
+  private Agent(AgentSettings settings, Runnable onIteration) throws IOException {
     this.settings = settings;
     nodeSettings = settings.settings();
     Metrics metrics = Metrics.ofAgent(settings.cluster().name(), settings.node().name());
     LocalServerSettings postgres = settings.postgres();
     commits = new AcknowledgedCommitProbe(postgres, evidence::committed);
-    questions = new PeerProber(answered -> answer(link -> link.answer(answered)), metrics);
-    inspections =
+    peerProber = new PeerProber(answered -> sendToAll(link -> link.answer(answered)), metrics);
+    activityResponder =
         new ActivityResponder(
             new ActivityInspector(postgres)::inspect,
-            inspected -> answer(link -> link.answer(inspected)));
-    promises = AgentStateFile.open(postgres.stateDir(), settings.cluster(), settings.node());
+            inspected -> sendToAll(link -> link.answer(inspected)));
+    stateFile = AgentStateFile.open(postgres.stateDir(), settings.cluster(), settings.node());
     server =
         new LocalPostgres(
             postgres,
-            this::stir,
+            this::wakeLoop,
             settings.settings().acknowledge(),
             took -> metrics.time(AgentMetric.COMMIT, took));
     InstrumentedLocalServer measured = new InstrumentedLocalServer(server, metrics);
@@ -116,18 +116,18 @@ public final class Agent implements AutoCloseable {
     Optional<Lease> lease = file.load();
     NodeController controller =
         new NodeController(
-            settings.node(), settings.settings(), recall(postgres.stateDir()), lease, instance);
+            settings.node(), settings.settings(), loadMemory(postgres.stateDir()), lease, instance);
     leases = new LeaseWatchdog(file, server::quit);
     leases.keep(lease);
     loop =
         new AgentLoopThread(
             new AgentLoop(controller, AgentLoop.Pace.DEFAULT),
             measured,
-            promises,
+            stateFile,
             leases,
             this::publish,
             () -> ended.complete(new End("its state file has appeared", true)),
-            onTurn);
+            onIteration);
     Hello hello =
         Hello.newBuilder()
             .setCluster(settings.cluster().name())
@@ -146,15 +146,15 @@ public final class Agent implements AutoCloseable {
                     manager,
                     credentials,
                     hello,
-                    this::ordered,
-                    this::asked,
-                    this::heard,
-                    refusal -> refused(manager, refusal),
-                    redial));
+                    this::onOrder,
+                    this::onQuery,
+                    this::onReportsReceived,
+                    refusal -> onRefusal(manager, refusal),
+                    scheduler));
     refusals = new RefusalsByManagers(() -> links.all().size());
     metrics.gauges(
-        new AgentGauges(() -> last, measured::running, loop::hasGivenUpClone, links::all)
-            .andThen(this::tellCertificate));
+        new AgentGauges(() -> lastReport, measured::running, loop::hasGivenUpClone, links::all)
+            .andThen(this::setCertificateGauge));
     http = AgentPages.serve(settings.http(), settings.tls(), this::checks, metrics);
     health =
         settings.health().isPresent()
@@ -168,25 +168,26 @@ public final class Agent implements AutoCloseable {
   }
 
   private Optional<PatroniChecks> checks() {
-    return last.filter(told -> System.nanoTime() - told.at() < REPORT_IS_OLD.toNanos())
-        .map(told ->
+    return lastReport
+        .filter(latest -> System.nanoTime() - latest.at() < REPORT_IS_OLD.toNanos())
+        .map(latest ->
             new PatroniChecks(
-                told.report(),
-                evidence.standing(),
+                latest.report(),
+                evidence.nodeStatus(),
                 epoch -> evidence.isCurrent(epoch, commits::request)));
   }
 
   /** Repeats the report, because a renewed certificate does not show on an open connection. */
   private void reportCertificate(TlsFiles own) {
     var _ =
-        redial.scheduleWithFixedDelay(
-            () -> answer(link -> link.answer(ConnectionSecurity.status(own))),
+        scheduler.scheduleWithFixedDelay(
+            () -> sendToAll(link -> link.answer(ConnectionSecurity.status(own))),
             1,
             CERTIFICATE_SECONDS,
             TimeUnit.SECONDS);
   }
 
-  private void tellCertificate(GaugeReadings page) {
+  private void setCertificateGauge(GaugeReadings page) {
     settings.tls().ifPresent(own -> page.set(AgentMetric.CERTIFICATE, own.remaining().toSeconds()));
   }
 
@@ -194,10 +195,10 @@ public final class Agent implements AutoCloseable {
    * Loads the saved state. A new agent fails at once if PostgreSQL could not run here or its data
    * directory is unusable, because it has no promises to keep yet.
    */
-  private AgentMemory recall(Path directory) throws IOException {
-    AgentMemory memory = promises.load();
-    if (!memory.born()) {
-      LOG.info(
+  private AgentMemory loadMemory(Path directory) throws IOException {
+    AgentMemory memory = stateFile.load();
+    if (!memory.enrolled()) {
+      LOGGER.info(
           "no state file in {}: this is a new node, or a volume is mounted late; if the file"
               + " appears, the agent uses it",
           directory);
@@ -206,8 +207,8 @@ public final class Agent implements AutoCloseable {
         throw new IOException(String.join("\n", missing));
       }
     }
-    if (!memory.born()
-        && server.look().server() instanceof ObservedServer.Unusable(String reason)) {
+    if (!memory.enrolled()
+        && server.observe().server() instanceof ObservedServer.Unusable(String reason)) {
       throw new IOException(
           reason + "; name an empty or missing directory for a new node (agent.postgres.data_dir)");
     }
@@ -217,12 +218,12 @@ public final class Agent implements AutoCloseable {
   /**
    * Starts an agent.
    *
-   * @param onTurn called after each iteration of the control loop, several times a second
+   * @param onIteration called after each iteration of the control loop, several times a second
    * @throws IOException if its directory, address or state cannot be used; the message says how to
    *     fix it
    */
-  public static Agent start(AgentSettings settings, Runnable onTurn) throws IOException {
-    Agent agent = new Agent(settings, onTurn);
+  public static Agent start(AgentSettings settings, Runnable onIteration) throws IOException {
+    Agent agent = new Agent(settings, onIteration);
     agent.control.start();
     agent.links.open();
     settings.tls().ifPresent(agent::reportCertificate);
@@ -249,8 +250,8 @@ public final class Agent implements AutoCloseable {
     server.reconfigure(changed.get().postgres());
     nodeSettings = settings.withReloadable(changed.get()).settings();
     server.mayAcknowledge(nodeSettings.acknowledge());
-    stir();
-    LOG.info("node={} has read its configuration file again", settings.node());
+    wakeLoop();
+    LOGGER.info("node={} has read its configuration file again", settings.node());
     if (!settings.withReloadable(changed.get()).equals(changed.get())) {
       refuseConfiguration(
           "parameters, hba and tags apply; restart the agent, so that the other changes apply too");
@@ -259,9 +260,9 @@ public final class Agent implements AutoCloseable {
 
   /** Reports that a changed configuration file was refused, until a better one is read. */
   public void refuseConfiguration(String problem) {
-    LOG.warn("node={} configuration file: {}", settings.node(), problem);
+    LOGGER.warn("node={} configuration file: {}", settings.node(), problem);
     server.refuseConfiguration(problem);
-    stir();
+    wakeLoop();
   }
 
   /**
@@ -276,13 +277,13 @@ public final class Agent implements AutoCloseable {
   public void close() throws IOException {
     loop.stop();
     links.close();
-    redial.shutdownNow();
+    scheduler.shutdownNow();
     http.stop(0);
     health.ifPresent(port -> port.stop(0));
     commits.close();
     leases.close();
     server.close();
-    promises.close();
+    stateFile.close();
   }
 
   /**
@@ -290,46 +291,47 @@ public final class Agent implements AutoCloseable {
    * {@link #close} if this host shuts down.
    */
   public void leaveHost() throws Exception {
-    LOG.info("node={} leaves this host, because it shuts down", settings.node());
+    LOGGER.info("node={} leaves this host, because it shuts down", settings.node());
     HostShutdown.handOver(
-        () -> last.map(AgentGauges.Told::report),
+        () -> lastReport.map(AgentGauges.TimedReport::report),
         () -> ManagerLink.handOver(links.all(), settings.cluster(), settings.node()));
     loop.stop();
     control.join();
     HostShutdown.stop(server);
   }
 
-  private void stir() {
+  private void wakeLoop() {
     loop.post(new AgentEvent.ServerChanged());
   }
 
-  private void ordered(Order order) {
+  private void onOrder(Order order) {
     loop.post(new AgentEvent.OrderReceived(order));
   }
 
-  private void answer(Consumer<ManagerLink> message) {
+  private void sendToAll(Consumer<ManagerLink> message) {
     links.all().forEach(message);
   }
 
-  private void heard(ReportsReceived confirmation) {
+  private void onReportsReceived(ReportsReceived confirmation) {
     loop.post(new AgentEvent.ManagerHeard());
     evidence.confirmed(confirmation.getStanding());
-    last.map(told -> told.report().memory().accepted().generation())
+    lastReport
+        .map(latest -> latest.report().memory().accepted().generation())
         .ifPresent(obeyed ->
             KnownManagers.read(confirmation.getManagers())
-                .ifPresent(told -> links.learn(told, obeyed)));
+                .ifPresent(latest -> links.learn(latest, obeyed)));
   }
 
-  private void asked(ManagerMessage message) {
+  private void onQuery(ManagerMessage message) {
     if (message.hasAsk()) {
-      questions.take(message.getAsk());
-      stir(); // what this standby still hears from the primary counts too
+      peerProber.handle(message.getAsk());
+      wakeLoop(); // what this standby still hears from the primary counts too
     }
     if (message.hasInspect()) {
-      inspections.take(message.getInspect());
+      activityResponder.handle(message.getInspect());
     }
     if (message.hasTellRecord()) {
-      tellRecord(message.getTellRecord());
+      sendRecord(message.getTellRecord());
     }
     if (message.hasRestart()) {
       restart(message.getRestart().getIncarnation());
@@ -339,20 +341,22 @@ public final class Agent implements AutoCloseable {
   /** Ends the server if it is a standby. The control loop then starts it again. */
   private void restart(long incarnation) {
     boolean isStandby =
-        last.filter(told -> told.report().server() instanceof ObservedServer.Standby).isPresent();
+        lastReport
+            .filter(latest -> latest.report().server() instanceof ObservedServer.Standby)
+            .isPresent();
     if (isStandby && server.endCleanly(incarnation)) {
-      LOG.info("node={} restarts PostgreSQL, as an operator has ordered", settings.node());
+      LOGGER.info("node={} restarts PostgreSQL, as an operator has ordered", settings.node());
     }
   }
 
   /** Sends the managers the copy of the cluster's record that the agent's last report contained. */
-  private void tellRecord(TellRecord question) {
+  private void sendRecord(TellRecord question) {
     KeptRecord.Builder answer = KeptRecord.newBuilder().setQuestion(question.getQuestion());
-    last.ifPresent(told -> answer.setRecord(told.report().memory().record().text()));
-    answer(link -> link.answer(answer.build()));
+    lastReport.ifPresent(latest -> answer.setRecord(latest.report().memory().record().text()));
+    sendToAll(link -> link.answer(answer.build()));
   }
 
-  private void refused(Address manager, Refusal refusal) {
+  private void onRefusal(Address manager, Refusal refusal) {
     refusals
         .add(manager, refusal, System.nanoTime())
         .map(reason ->
@@ -366,9 +370,9 @@ public final class Agent implements AutoCloseable {
     AgentReport report = made.with(nodeSettings); // a reload may have changed the tags
 
     ServerDetails details = server.details();
-    last = Optional.of(new AgentGauges.Told(report, details, System.nanoTime()));
+    lastReport = Optional.of(new AgentGauges.TimedReport(report, details, System.nanoTime()));
     AgentMessage message =
         AgentMessage.newBuilder().setReport(ReportMapper.write(report, details)).build();
-    answer(link -> link.report(message));
+    sendToAll(link -> link.report(message));
   }
 }

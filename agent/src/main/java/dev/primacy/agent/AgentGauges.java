@@ -1,10 +1,10 @@
 package dev.primacy.agent;
 
 import dev.primacy.api.v1.ServerDetails;
-import dev.primacy.core.wal.Position;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Position;
 import dev.primacy.metrics.AgentMetric;
 import dev.primacy.metrics.GaugeReadings;
 import java.util.List;
@@ -21,18 +21,18 @@ final class AgentGauges implements Consumer<GaugeReadings> {
    *
    * @param at when it was made, in nanoseconds of the monotonic clock
    */
-  record Told(AgentReport report, ServerDetails details, long at) {}
+  record TimedReport(AgentReport report, ServerDetails details, long at) {}
 
   private static final double NANOS = 1e9;
   private static final double MILLIS = 1000;
 
-  private final Supplier<Optional<Told>> last;
+  private final Supplier<Optional<TimedReport>> last;
   private final Supplier<Optional<InstrumentedLocalServer.Running>> running;
   private final BooleanSupplier cloneGivenUp;
   private final Supplier<List<ManagerLink>> links;
 
   AgentGauges(
-      Supplier<Optional<Told>> last,
+      Supplier<Optional<TimedReport>> last,
       Supplier<Optional<InstrumentedLocalServer.Running>> running,
       BooleanSupplier cloneGivenUp,
       Supplier<List<ManagerLink>> links) {
@@ -44,39 +44,40 @@ final class AgentGauges implements Consumer<GaugeReadings> {
 
   @Override
   public void accept(GaugeReadings page) {
-    last.get().ifPresent(told -> tell(page, told));
+    last.get().ifPresent(latest -> setGauges(page, latest));
     running
         .get()
         .ifPresent(r -> page.set(AgentMetric.EFFECT_RUNNING, since(r.since()), r.effect()));
     page.set(AgentMetric.CLONE_GIVEN_UP, cloneGivenUp.getAsBoolean());
     links
         .get()
-        .forEach(link -> page.set(AgentMetric.STREAM, link.stands(), link.manager().toString()));
+        .forEach(
+            link -> page.set(AgentMetric.STREAM, link.isAccepted(), link.manager().toString()));
   }
 
-  private static void tell(GaugeReadings page, Told told) {
-    page.set(AgentMetric.REPORT_AGE, since(told.at()));
-    page.set(AgentMetric.EPOCH, told.report().promised().number());
-    LocalFacts facts = told.report().facts();
-    page.set(AgentMetric.SERVER_STATE, true, AgentPages.word(facts.server()));
-    ServerDetails details = told.details();
+  private static void setGauges(GaugeReadings page, TimedReport latest) {
+    page.set(AgentMetric.REPORT_AGE, since(latest.at()));
+    page.set(AgentMetric.EPOCH, latest.report().promised().number());
+    LocalFacts facts = latest.report().facts();
+    page.set(AgentMetric.SERVER_STATE, true, AgentPages.stateName(facts.server()));
+    ServerDetails details = latest.details();
     page.set(
         AgentMetric.TROUBLE, facts.trouble().isPresent() || details.hasSynchronousCommitResets());
     if (details.hasCopying()) {
       page.set(AgentMetric.COPIED, details.getCopying().getDoneBytes());
       page.set(AgentMetric.COPY_SIZE, details.getCopying().getTotalBytes());
     }
-    tell(page, facts.server());
+    setGauges(page, facts.server());
   }
 
-  private static void tell(GaugeReadings page, ObservedServer server) {
+  private static void setGauges(GaugeReadings page, ObservedServer server) {
     switch (server) {
       case ObservedServer.Primary primary -> {
-        tell(page, primary.end());
+        setGauges(page, primary.end());
         page.set(AgentMetric.COMMIT_WAIT, primary.commitWaitMillis() / MILLIS);
       }
       case ObservedServer.Standby standby -> {
-        tell(page, standby.end());
+        setGauges(page, standby.end());
         page.set(AgentMetric.WAL_REPLAYED, standby.replayed().value());
         standby
             .heardMillisAgo()
@@ -89,7 +90,7 @@ final class AgentGauges implements Consumer<GaugeReadings> {
     }
   }
 
-  private static void tell(GaugeReadings page, Position end) {
+  private static void setGauges(GaugeReadings page, Position end) {
     page.set(AgentMetric.TIMELINE, (long) end.timeline().number());
     page.set(AgentMetric.WAL_END, end.lsn().value());
   }

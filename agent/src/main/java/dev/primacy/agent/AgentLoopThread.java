@@ -5,11 +5,11 @@ import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.node.AgentLoop;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.node.LongRunningEffects;
 import dev.primacy.core.node.NodeControllerResult;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.fencing.AgentStateFile;
 import dev.primacy.fencing.LeaseWatchdog;
@@ -35,50 +35,50 @@ final class AgentLoopThread implements Runnable {
 
   private static final int INBOX = 256;
 
-  private static final Logger LOG = LoggerFactory.getLogger(AgentLoopThread.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(AgentLoopThread.class);
 
   private static final NodeControllerResult STOP_CLEANLY =
       new NodeControllerResult.Do(new LocalEffect.StopCleanly());
 
   private final AgentLoop loop;
   private final LocalServer server;
-  private final AgentStateFile promises;
+  private final AgentStateFile stateFile;
   private final LeaseWatchdog leases;
   private final Consumer<AgentReport> publish;
   private final Runnable onStateFileFound;
-  private final Runnable onTurn;
+  private final Runnable onIteration;
   private final BlockingQueue<AgentEvent> inbox = new ArrayBlockingQueue<>(INBOX);
 
   private volatile boolean running = true;
   private volatile boolean cloneGivenUp;
   // The result of the last action that this thread carried out itself. The loop receives it after
   // the events that arrived meanwhile.
-  private Optional<AgentEvent> answer = Optional.empty();
+  private Optional<AgentEvent> pendingResult = Optional.empty();
   private Optional<CompletableFuture<Boolean>> lengthyEffect = Optional.empty();
   private MonoTime wakeAt = now();
   private NodeControllerResult lastLogged =
-      new NodeControllerResult.Rest(NodeControllerResult.Why.NEWBORN);
+      new NodeControllerResult.Rest(NodeControllerResult.Why.NOT_ENROLLED);
 
   /**
    * @param onStateFileFound called when this agent has no memory and its state file has appeared;
    *     must start the agent again
-   * @param onTurn called after each iteration, to show that the loop works
+   * @param onIteration called after each iteration, to show that the loop works
    */
   AgentLoopThread(
       AgentLoop loop,
       LocalServer server,
-      AgentStateFile promises,
+      AgentStateFile stateFile,
       LeaseWatchdog leases,
       Consumer<AgentReport> publish,
       Runnable onStateFileFound,
-      Runnable onTurn) {
+      Runnable onIteration) {
     this.loop = loop;
     this.server = server;
-    this.promises = promises;
+    this.stateFile = stateFile;
     this.leases = leases;
     this.publish = publish;
     this.onStateFileFound = onStateFileFound;
-    this.onTurn = onTurn;
+    this.onIteration = onIteration;
   }
 
   /**
@@ -110,14 +110,14 @@ final class AgentLoopThread implements Runnable {
         if (!running) {
           server.giveUp();
         }
-        if (!loop.memory().born() && isStateFileFound()) {
+        if (!loop.memory().enrolled() && isStateFileFound()) {
           onStateFileFound.run();
           return;
         }
         loop.on(event, now()).forEach(this::carryOut);
         cloneGivenUp = loop.hasGivenUpClone();
         logStep();
-        onTurn.run();
+        onIteration.run();
         event = next();
       }
     } catch (InterruptedException e) {
@@ -128,7 +128,7 @@ final class AgentLoopThread implements Runnable {
   /** Whether the state file has appeared since the start: its volume was mounted late. */
   private boolean isStateFileFound() {
     try {
-      return promises.isReplaced();
+      return stateFile.isReplaced();
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read the agent's state file", e);
     }
@@ -136,15 +136,16 @@ final class AgentLoopThread implements Runnable {
 
   private void carryOut(AgentAction action) {
     switch (action) {
-      case AgentAction.Look _ -> answer = Optional.of(new AgentEvent.LookFinished(server.look()));
+      case AgentAction.Observe _ ->
+          pendingResult = Optional.of(new AgentEvent.ObservationFinished(server.observe()));
       case AgentAction.Save(AgentMemory memory) -> {
         save(memory);
-        answer = Optional.of(new AgentEvent.MemorySaved());
+        pendingResult = Optional.of(new AgentEvent.MemorySaved());
       }
       case AgentAction.Perform(LocalEffect effect) when LongRunningEffects.is(effect) ->
           begin(effect);
       case AgentAction.Perform(LocalEffect effect) ->
-          answer = Optional.of(new AgentEvent.EffectFinished(server.perform(effect)));
+          pendingResult = Optional.of(new AgentEvent.EffectFinished(server.perform(effect)));
       case AgentAction.GiveUp _ -> server.giveUp();
       case AgentAction.Publish(AgentReport report) -> publish.accept(report);
       case AgentAction.KeepLease(var lease) -> leases.keep(lease);
@@ -154,7 +155,7 @@ final class AgentLoopThread implements Runnable {
 
   private void save(AgentMemory memory) {
     try {
-      promises.save(memory);
+      stateFile.save(memory);
     } catch (IOException e) {
       // Without a durable promise the agent must not answer, so the process ends.
       throw new UncheckedIOException("cannot save the agent's promise to its state file", e);
@@ -182,9 +183,9 @@ final class AgentLoopThread implements Runnable {
     if (waiting != null) {
       return waiting;
     }
-    if (answer.isPresent()) {
-      AgentEvent given = answer.get();
-      answer = Optional.empty();
+    if (pendingResult.isPresent()) {
+      AgentEvent given = pendingResult.get();
+      pendingResult = Optional.empty();
       return given;
     }
     if (lengthyEffect.filter(CompletableFuture::isDone).isPresent()) {
@@ -213,9 +214,9 @@ final class AgentLoopThread implements Runnable {
   private void logStep() {
     if (!loop.step().equals(lastLogged)) {
       lastLogged = loop.step();
-      LOG.info("epoch={} step={}", loop.memory().accepted().epoch(), lastLogged);
+      LOGGER.info("epoch={} step={}", loop.memory().accepted().epoch(), lastLogged);
       if (lastLogged.equals(STOP_CLEANLY) && !(loop.memory().goal() instanceof Goal.StopPrimary)) {
-        LOG.warn(
+        LOGGER.warn(
             "PostgreSQL is stopped, because another node may be primary and clients would read old"
                 + " rows here: neither a manager nor enough standbys answer; it is started again"
                 + " when the managers answer");

@@ -74,15 +74,15 @@ final class AgentPages {
         exchange.sendResponseHeaders(status, NO_BODY);
         return;
       }
-      String word = checks.map(c -> word(c.report().server())).orElse("unknown");
-      byte[] body = ("{\"state\": \"" + word + "\"}\n").getBytes(StandardCharsets.UTF_8);
+      String stateName = checks.map(c -> stateName(c.report().server())).orElse("unknown");
+      byte[] body = ("{\"state\": \"" + stateName + "\"}\n").getBytes(StandardCharsets.UTF_8);
       exchange.getResponseHeaders().set("Content-Type", "application/json");
       exchange.sendResponseHeaders(status, body.length);
       exchange.getResponseBody().write(body);
     }
   }
 
-  static String word(ObservedServer server) {
+  static String stateName(ObservedServer server) {
     return switch (server) {
       case ObservedServer.Absent _ -> "absent";
       case ObservedServer.Unusable _ -> "unusable";

@@ -1,9 +1,9 @@
 package dev.primacy.agent;
 
+import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.tls.TlsFiles;
 import java.util.List;

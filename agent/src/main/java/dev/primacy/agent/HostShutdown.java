@@ -1,10 +1,10 @@
 package dev.primacy.agent;
 
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
 import java.time.Duration;
@@ -30,7 +30,7 @@ public final class HostShutdown {
   /** How long a standby may take to become ready. Its host may have restarted just before. */
   private static final Duration FOR_STANDBY = Duration.ofSeconds(10);
 
-  private static final Logger LOG = LoggerFactory.getLogger(HostShutdown.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(HostShutdown.class);
 
   private HostShutdown() {}
 
@@ -62,9 +62,9 @@ public final class HostShutdown {
               if (report.get().filter(HostShutdown::isNeeded).isEmpty()) {
                 return true;
               }
-              List<String> hindrances = managers.get();
-              if (!hindrances.isEmpty() && forStandby.hasPassed()) {
-                LOG.warn("no other node can become primary: {}", String.join("; ", hindrances));
+              List<String> blockers = managers.get();
+              if (!blockers.isEmpty() && forStandby.hasPassed()) {
+                LOGGER.warn("no other node can become primary: {}", String.join("; ", blockers));
                 return true;
               }
               return false;
@@ -77,9 +77,9 @@ public final class HostShutdown {
       case Goal.BePrimary _,
           Goal.PrepareSwitchover _,
           Goal.StopPrimary _,
-          Goal.Pledged _,
+          Goal.PromiseOnly _,
           Goal.Detached _ ->
-          report.memory().born();
+          report.memory().enrolled();
       case Goal.BeStandby _, Goal.Enrol _, Goal.Bootstrap _, Goal.Stopped _, Goal.Rebuild _ ->
           false;
     };
@@ -89,8 +89,8 @@ public final class HostShutdown {
   static void stop(LocalServer server) throws Exception {
     boolean ended =
         server.perform(new LocalEffect.StopCleanly())
-            && Deadline.in(FOR_STOP).await(INTERVAL, () -> hasEnded(server.look().server()));
-    LOG.info("PostgreSQL {}", ended ? "has stopped" : "still runs; systemd will end it");
+            && Deadline.in(FOR_STOP).await(INTERVAL, () -> hasEnded(server.observe().server()));
+    LOGGER.info("PostgreSQL {}", ended ? "has stopped" : "still runs; systemd will end it");
   }
 
   private static boolean hasEnded(ObservedServer server) {

@@ -28,18 +28,18 @@ final class InstrumentedLocalServer implements LocalServer {
   }
 
   @Override
-  public LocalFacts look() {
+  public LocalFacts observe() {
     long since = System.nanoTime();
-    LocalFacts facts = server.look();
+    LocalFacts facts = server.observe();
     metrics.time(AgentMetric.LOOK, Duration.ofNanos(System.nanoTime() - since));
     return facts;
   }
 
   @Override
   public boolean perform(LocalEffect effect) {
-    String word = word(effect);
+    String effectName = effectName(effect);
     long since = System.nanoTime();
-    running = Optional.of(new Running(word, since));
+    running = Optional.of(new Running(effectName, since));
     boolean done = false;
     try {
       done = server.perform(effect);
@@ -49,7 +49,7 @@ final class InstrumentedLocalServer implements LocalServer {
       metrics.time(
           AgentMetric.EFFECT,
           Duration.ofNanos(System.nanoTime() - since),
-          word,
+          effectName,
           done ? "done" : "failed");
     }
   }
@@ -63,7 +63,7 @@ final class InstrumentedLocalServer implements LocalServer {
     return running;
   }
 
-  private static String word(LocalEffect effect) {
+  private static String effectName(LocalEffect effect) {
     return switch (effect) {
       case LocalEffect.CreateDatabaseCluster _ -> "bootstrap";
       case LocalEffect.StartDetached _ -> "start_detached";

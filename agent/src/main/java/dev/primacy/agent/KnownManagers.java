@@ -42,14 +42,14 @@ record KnownManagers(
   }
 
   /**
-   * Whether {@code told} replaces this list. It does not if it is older, or if it comes from
+   * Whether {@code received} replaces this list. It does not if it is older, or if it comes from
    * managers that the agent does not obey: they may lead it away from those that decide.
    *
    * @param obeyed the generation whose orders the agent obeys
    */
-  boolean isReplacedBy(KnownManagers told, RecoveryGeneration obeyed) {
-    return told.generation.equals(obeyed)
-        && !told.equals(this)
-        && (!generation.equals(obeyed) || told.index >= index);
+  boolean isReplacedBy(KnownManagers received, RecoveryGeneration obeyed) {
+    return received.generation.equals(obeyed)
+        && !received.equals(this)
+        && (!generation.equals(obeyed) || received.index >= index);
   }
 }

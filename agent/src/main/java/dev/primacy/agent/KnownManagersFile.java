@@ -22,7 +22,7 @@ final class KnownManagersFile {
 
   private static final String VERSION = "primacy managers 1";
 
-  private static final Logger LOG = LoggerFactory.getLogger(KnownManagersFile.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(KnownManagersFile.class);
 
   private final Path file;
 
@@ -36,7 +36,7 @@ final class KnownManagersFile {
           DurableFiles.read(file).map(text -> text.lines().toList()).orElse(List.of());
       return lines.isEmpty() ? KnownManagers.NONE : read(lines);
     } catch (IOException | RuntimeException e) {
-      LOG.warn("{} is damaged and will be replaced: {}", file, e.toString());
+      LOGGER.warn("{} is damaged and will be replaced: {}", file, e.toString());
       return KnownManagers.NONE;
     }
   }
@@ -71,7 +71,8 @@ final class KnownManagersFile {
     try {
       DurableFiles.write(file, text.toString());
     } catch (IOException e) {
-      LOG.warn("cannot save which managers there are, and continue without it: {}", e.toString());
+      LOGGER.warn(
+          "cannot save which managers there are, and continue without it: {}", e.toString());
     }
   }
 }

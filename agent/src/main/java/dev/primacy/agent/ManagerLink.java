@@ -47,15 +47,15 @@ final class ManagerLink implements AutoCloseable {
   private static final long LONGEST_PAUSE_MILLIS = 500;
   private static final long SETTLED_MILLIS = 1000;
 
-  private static final Logger LOG = LoggerFactory.getLogger(ManagerLink.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(ManagerLink.class);
 
   private final Address manager;
   private final Hello hello;
   private final Consumer<Order> orders;
   private final Consumer<ManagerMessage> questions;
-  private final Consumer<ReportsReceived> heard;
+  private final Consumer<ReportsReceived> onReportsReceived;
   private final Consumer<Refusal> refused;
-  private final ScheduledExecutorService redial;
+  private final ScheduledExecutorService scheduler;
   private final ManagedChannel channel;
 
   // Guarded by this.
@@ -63,15 +63,15 @@ final class ManagerLink implements AutoCloseable {
   private @Nullable AgentMessage latest;
   private boolean closed;
   // The last warning that was logged; empty if the link works.
-  private String said = "";
+  private String lastWarning = "";
   private int failures;
-  private boolean stands;
+  private boolean isAccepted;
   private Optional<String> name = Optional.empty();
 
   /**
    * @param questions receives each message that contains a request
-   * @param heard receives each confirmation of the manager that it receives this agent's reports
-   *     and knows a leader
+   * @param onReportsReceived receives each confirmation of the manager that it receives this
+   *     agent's reports and knows a leader
    * @param refused receives each refusal of this agent by the manager
    */
   ManagerLink(
@@ -80,16 +80,16 @@ final class ManagerLink implements AutoCloseable {
       Hello hello,
       Consumer<Order> orders,
       Consumer<ManagerMessage> questions,
-      Consumer<ReportsReceived> heard,
+      Consumer<ReportsReceived> onReportsReceived,
       Consumer<Refusal> refused,
-      ScheduledExecutorService redial) {
+      ScheduledExecutorService scheduler) {
     this.manager = manager;
     this.hello = hello;
     this.orders = orders;
     this.questions = questions;
-    this.heard = heard;
+    this.onReportsReceived = onReportsReceived;
     this.refused = refused;
-    this.redial = redial;
+    this.scheduler = scheduler;
     this.channel =
         NettyChannelBuilder.forAddress(manager.host(), manager.port(), credentials)
             .keepAliveTime(KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS)
@@ -119,8 +119,8 @@ final class ManagerLink implements AutoCloseable {
   }
 
   /** Returns whether the manager has accepted this agent on the present stream. */
-  synchronized boolean stands() {
-    return stands;
+  synchronized boolean isAccepted() {
+    return isAccepted;
   }
 
   /**
@@ -169,7 +169,7 @@ final class ManagerLink implements AutoCloseable {
         HandOverRequest.newBuilder().setCluster(cluster.name()).setNode(node.name()).build();
     // Those that have accepted this agent come first: each of the others may cost a time limit.
     List<ManagerLink> inOrder =
-        links.stream().sorted(Comparator.comparing(link -> !link.stands())).toList();
+        links.stream().sorted(Comparator.comparing(link -> !link.isAccepted())).toList();
     for (ManagerLink link : inOrder) {
       try {
         return HandoverServiceGrpc.newBlockingStub(link.channel)
@@ -177,7 +177,7 @@ final class ManagerLink implements AutoCloseable {
             .handOver(request)
             .getHindrancesList();
       } catch (StatusRuntimeException e) {
-        LOG.debug("manager={} does not hand over", link.manager, e);
+        LOGGER.debug("manager={} does not hand over", link.manager, e);
       }
     }
     return List.of("no manager answers");
@@ -194,29 +194,29 @@ final class ManagerLink implements AutoCloseable {
       return;
     }
     stream = null;
-    stands = false;
+    isAccepted = false;
     name = Optional.empty();
     if (failure != null) {
       Refusal.in(failure)
           .ifPresentOrElse(
-              this::refused, () -> complain("does not answer: " + failure.getMessage()));
+              this::refused, () -> warnOnce("does not answer: " + failure.getMessage()));
     }
     failures++;
     long most = Math.min(LONGEST_PAUSE_MILLIS, SHORTEST_PAUSE_MILLIS << Math.min(failures, 8));
     long pause = ThreadLocalRandom.current().nextLong(SHORTEST_PAUSE_MILLIS, most + 1);
-    var _ = redial.schedule(this::dial, pause, TimeUnit.MILLISECONDS);
+    var _ = scheduler.schedule(this::dial, pause, TimeUnit.MILLISECONDS);
   }
 
   private void refused(Refusal refusal) {
-    complain("refuses this agent: " + refusal.message());
+    warnOnce("refuses this agent: " + refusal.message());
     refused.accept(refusal);
   }
 
   // Logs each problem once, not at each attempt.
-  private void complain(String what) {
-    if (!said.equals(what)) {
-      said = what;
-      LOG.warn("manager={} {}", manager, what);
+  private void warnOnce(String what) {
+    if (!lastWarning.equals(what)) {
+      lastWarning = what;
+      LOGGER.warn("manager={} {}", manager, what);
     }
   }
 
@@ -226,24 +226,24 @@ final class ManagerLink implements AutoCloseable {
     if (stream == which) {
       name = Optional.of(by);
     }
-    var _ = redial.schedule(() -> settled(which), SETTLED_MILLIS, TimeUnit.MILLISECONDS);
+    var _ = scheduler.schedule(() -> markAccepted(which), SETTLED_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private synchronized void settled(Stream which) {
+  private synchronized void markAccepted(Stream which) {
     if (stream == which && !closed) {
-      if (!said.isEmpty()) {
-        LOG.info("manager={} answers again", manager);
+      if (!lastWarning.isEmpty()) {
+        LOGGER.info("manager={} answers again", manager);
       }
-      said = "";
+      lastWarning = "";
       failures = 0;
-      stands = true;
+      isAccepted = true;
     }
   }
 
   private final class Stream implements ClientResponseObserver<AgentMessage, ManagerMessage> {
     private @Nullable ClientCallStreamObserver<AgentMessage> requests;
     private boolean unsent = true;
-    private boolean greeted;
+    private boolean helloSent;
 
     @Override
     public void beforeStart(ClientCallStreamObserver<AgentMessage> observer) {
@@ -259,8 +259,8 @@ final class ManagerLink implements AutoCloseable {
       if (requests == null || !requests.isReady()) {
         return;
       }
-      if (!greeted) {
-        greeted = true;
+      if (!helloSent) {
+        helloSent = true;
         requests.onNext(AgentMessage.newBuilder().setHello(hello).build());
       }
       if (latest != null && unsent) {
@@ -270,7 +270,7 @@ final class ManagerLink implements AutoCloseable {
     }
 
     void answer(AgentMessage message) {
-      if (requests != null && requests.isReady() && greeted) {
+      if (requests != null && requests.isReady() && helloSent) {
         requests.onNext(message);
       }
     }
@@ -287,12 +287,12 @@ final class ManagerLink implements AutoCloseable {
         questions.accept(message);
       }
       if (message.hasHeard()) {
-        heard.accept(message.getHeard());
+        onReportsReceived.accept(message.getHeard());
       }
       if (message.hasOrder()) {
         OrderMapper.read(message.getOrder())
             .ifPresentOrElse(
-                orders, () -> LOG.error("manager={} sent an order of an unknown kind", manager));
+                orders, () -> LOGGER.error("manager={} sent an order of an unknown kind", manager));
       }
     }
 

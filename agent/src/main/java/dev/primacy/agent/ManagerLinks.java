@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ManagerLinks implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(ManagerLinks.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(ManagerLinks.class);
 
   private final List<Address> configured;
   private final KnownManagersFile file;
@@ -55,13 +55,13 @@ final class ManagerLinks implements AutoCloseable {
    *
    * @param obeyed the generation whose orders the agent obeys
    */
-  synchronized void learn(KnownManagers told, RecoveryGeneration obeyed) {
-    if (known.isReplacedBy(told, obeyed)) {
-      if (!known.addresses().equals(told.addresses())) {
-        LOG.info("the managers are {}", told.addresses());
-        file.save(told);
+  synchronized void learn(KnownManagers received, RecoveryGeneration obeyed) {
+    if (known.isReplacedBy(received, obeyed)) {
+      if (!known.addresses().equals(received.addresses())) {
+        LOGGER.info("the managers are {}", received.addresses());
+        file.save(received);
       }
-      known = told;
+      known = received;
     }
     connect();
   }

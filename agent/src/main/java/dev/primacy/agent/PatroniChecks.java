@@ -3,8 +3,8 @@ package dev.primacy.agent;
 import dev.primacy.api.v1.NodeStanding;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
@@ -19,11 +19,11 @@ import java.util.regex.Pattern;
  * Answers the health checks that load balancers know from Patroni, with Patroni's meaning
  * (docs/guides/applications.md).
  *
- * @param standing what the managers say about this node; empty while they are silent
+ * @param nodeStatus what the managers say about this node; empty while they are silent
  * @param isCurrent whether the primary of an epoch was not replaced; this may take a moment
  */
 record PatroniChecks(
-    AgentReport report, Optional<NodeStanding> standing, Predicate<Epoch> isCurrent) {
+    AgentReport report, Optional<NodeStanding> nodeStatus, Predicate<Epoch> isCurrent) {
 
   private static final Pattern BYTES = Pattern.compile("(\\d{1,18}) ?(B|kB|MB|GB|TB|)");
   private static final List<String> UNITS = List.of("B", "kB", "MB", "GB", "TB");
@@ -66,7 +66,7 @@ record PatroniChecks(
   }
 
   private boolean isSynchronous(boolean wanted) {
-    return standing.filter(s -> s.getSyncStandby() == wanted).isPresent();
+    return nodeStatus.filter(s -> s.getSyncStandby() == wanted).isPresent();
   }
 
   /** A detached standby counts too, so that reads continue while there is no primary. */
@@ -99,7 +99,7 @@ record PatroniChecks(
    * also runs while it is refused, or waits for a primary that was replaced.
    */
   private Optional<Long> writeLag(ObservedServer.Standby standby) {
-    return standing
+    return nodeStatus
         .filter(_ -> standby.receiving() && !standby.lacksWal())
         .filter(s -> s.getEpoch() == report.memory().accepted().epoch().number())
         .filter(NodeStanding::hasWriteLagBytes)

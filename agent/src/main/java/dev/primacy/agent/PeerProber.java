@@ -33,13 +33,13 @@ final class PeerProber {
     this.metrics = metrics;
   }
 
-  void take(ProbePeer ask) {
-    Address.parse(ask.getAddress())
+  void handle(ProbePeer query) {
+    Address.parse(query.getAddress())
         .filter(underWay::add)
-        .ifPresent(address -> Thread.ofVirtual().name("ask").start(() -> look(ask, address)));
+        .ifPresent(address -> Thread.ofVirtual().name("ask").start(() -> runProbe(query, address)));
   }
 
-  private void look(ProbePeer ask, Address address) {
+  private void runProbe(ProbePeer query, Address address) {
     try {
       long since = System.nanoTime();
       // This node's PostgreSQL could not connect to a name without an address either.
@@ -52,17 +52,17 @@ final class PeerProber {
                 AgentMetric.PROBE,
                 Duration.ofNanos(System.nanoTime() - since),
                 answer.name().toLowerCase(Locale.ROOT));
-            say(ask, answer);
+            sendResult(query, answer);
           });
     } finally {
       underWay.remove(address);
     }
   }
 
-  private void say(ProbePeer ask, Answer answer) {
+  private void sendResult(ProbePeer query, Answer answer) {
     answers.accept(
         PeerProbed.newBuilder()
-            .setNode(ask.getNode())
+            .setNode(query.getNode())
             .setAnswer(ApiEnums.PROBE_ANSWER.write(answer))
             .build());
   }

@@ -17,12 +17,12 @@ final class PrimaryEvidence {
 
   private static final Duration FOR_COMMIT = Duration.ofMillis(500);
   // Each manager confirms the reports of a primary about once a second.
-  private static final Duration IN_ALL = Duration.ofSeconds(2);
+  private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(2);
 
   // Guarded by this.
   private long committedAt = System.nanoTime();
   private long confirmedAt = committedAt;
-  private NodeStanding standing = NodeStanding.getDefaultInstance();
+  private NodeStanding nodeStatus = NodeStanding.getDefaultInstance();
 
   /** Takes the {@link System#nanoTime} at which an acknowledged commit began. */
   synchronized void committed(long begun) {
@@ -31,18 +31,19 @@ final class PrimaryEvidence {
   }
 
   /** Takes a manager's confirmation, unless another manager has reported a newer epoch. */
-  synchronized void confirmed(NodeStanding told) {
-    if (told.getEpoch() >= standing.getEpoch() || standing().isEmpty()) {
-      standing = told;
+  synchronized void confirmed(NodeStanding received) {
+    if (received.getEpoch() >= nodeStatus.getEpoch() || nodeStatus().isEmpty()) {
+      nodeStatus = received;
       confirmedAt = System.nanoTime();
       notifyAll();
     }
   }
 
   /** Returns what the managers said last; empty if they are silent. */
-  synchronized Optional<NodeStanding> standing() {
-    return Optional.of(standing)
-        .filter(s -> s.getEpoch() > 0 && System.nanoTime() - confirmedAt < 2 * IN_ALL.toNanos());
+  synchronized Optional<NodeStanding> nodeStatus() {
+    return Optional.of(nodeStatus)
+        .filter(
+            s -> s.getEpoch() > 0 && System.nanoTime() - confirmedAt < 2 * TOTAL_TIMEOUT.toNanos());
   }
 
   /** Waits for evidence that the primary of this epoch was not replaced. */
@@ -50,14 +51,14 @@ final class PrimaryEvidence {
     long asked = System.nanoTime();
     requestCommit.run();
     try {
-      for (long left = IN_ALL.toNanos();
+      for (long left = TOTAL_TIMEOUT.toNanos();
           left > 0;
-          left = asked + IN_ALL.toNanos() - System.nanoTime()) {
+          left = asked + TOTAL_TIMEOUT.toNanos() - System.nanoTime()) {
         if (committedAt - asked >= 0) {
           return true;
         }
         if (confirmedAt - asked >= FOR_COMMIT.toNanos()) {
-          return standing.getConfirmedPrimary() && standing.getEpoch() == epoch.number();
+          return nodeStatus.getConfirmedPrimary() && nodeStatus.getEpoch() == epoch.number();
         }
         TimeUnit.NANOSECONDS.timedWait(this, left);
       }

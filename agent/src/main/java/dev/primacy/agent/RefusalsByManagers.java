@@ -15,16 +15,16 @@ import java.util.function.IntSupplier;
  */
 final class RefusalsByManagers {
 
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration MIN_DURATION = Duration.ofSeconds(2);
   // A refused agent reconnects within half a second. A refusal that is older than this was not
   // repeated.
-  private static final Duration RENEWED = Duration.ofMillis(1500);
+  private static final Duration MAX_AGE = Duration.ofMillis(1500);
 
-  private record Standing(long since, long last) {}
+  private record RefusalPeriod(long since, long last) {}
 
   private final IntSupplier managers;
   // Guarded by this. The keys are the managers' addresses.
-  private final SortedMap<String, Standing> standing = new TreeMap<>();
+  private final SortedMap<String, RefusalPeriod> periods = new TreeMap<>();
 
   /**
    * @param managers the present number of managers
@@ -38,14 +38,14 @@ final class RefusalsByManagers {
     if (!isFinal(refusal.reason())) {
       return Optional.empty();
     }
-    standing.values().removeIf(s -> nanos - s.last > RENEWED.toNanos());
-    standing.merge(
+    periods.values().removeIf(s -> nanos - s.last > MAX_AGE.toNanos());
+    periods.merge(
         manager.toString(),
-        new Standing(nanos, nanos),
-        (before, _) -> new Standing(before.since, nanos));
-    long stand =
-        standing.values().stream().filter(s -> nanos - s.since >= PATIENCE.toNanos()).count();
-    return stand * 2 > managers.getAsInt() ? Optional.of(refusal.message()) : Optional.empty();
+        new RefusalPeriod(nanos, nanos),
+        (before, _) -> new RefusalPeriod(before.since, nanos));
+    long refusing =
+        periods.values().stream().filter(s -> nanos - s.since >= MIN_DURATION.toNanos()).count();
+    return refusing * 2 > managers.getAsInt() ? Optional.of(refusal.message()) : Optional.empty();
   }
 
   private static boolean isFinal(Refusal.Reason reason) {

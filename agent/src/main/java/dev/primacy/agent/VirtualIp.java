@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * network, and the address must stay while the agent restarts.
  */
 public final class VirtualIp {
-  private static final Logger LOG = LoggerFactory.getLogger(VirtualIp.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(VirtualIp.class);
   private static final Duration INTERVAL = Duration.ofMillis(250);
   // Managers confirm the topology every second.
   private static final Duration MANAGERS_ARE_SILENT = Duration.ofMillis(1500);
@@ -61,7 +61,7 @@ public final class VirtualIp {
    * @throws IOException if the address cannot be added or removed
    */
   public void run() throws IOException, InterruptedException {
-    LOG.info(
+    LOGGER.info(
         "node={} holds {} on {} whenever it is the primary",
         settings.node(),
         address.address(),
@@ -141,7 +141,7 @@ public final class VirtualIp {
       Thread.startVirtualThread(this::announce);
     }
     if (isNew) {
-      LOG.info("node={} has taken {}", settings.node(), address.address());
+      LOGGER.info("node={} has taken {}", settings.node(), address.address());
     }
     state = State.HELD;
   }
@@ -150,14 +150,15 @@ public final class VirtualIp {
     try {
       address.announce();
     } catch (IOException e) {
-      LOG.warn("other hosts may need a minute to find {}: {}", address.address(), e.getMessage());
+      LOGGER.warn(
+          "other hosts may need a minute to find {}: {}", address.address(), e.getMessage());
     }
   }
 
   private void release(String why) throws IOException {
     if (state != State.RELEASED) {
       address.release();
-      LOG.info("node={} does not hold {}, because {}", settings.node(), address.address(), why);
+      LOGGER.info("node={} does not hold {}, because {}", settings.node(), address.address(), why);
     }
     state = State.RELEASED;
   }

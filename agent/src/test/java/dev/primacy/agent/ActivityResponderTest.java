@@ -32,7 +32,7 @@ final class ActivityResponderTest {
     new ActivityResponder(
             () -> new ActivityInspector.Result.Found(ServerActivity.getDefaultInstance()),
             answers::add)
-        .take(question(7));
+        .handle(question(7));
     ActivityFound answer = next();
     assertThat(answer.getQuestion()).isEqualTo(7);
     assertThat(answer.hasFound()).isTrue();
@@ -41,7 +41,7 @@ final class ActivityResponderTest {
   @Test
   void whatCouldNotBeFoundOutIsAnsweredToo() throws InterruptedException {
     new ActivityResponder(() -> new ActivityInspector.Result.Failed("full"), answers::add)
-        .take(question(7));
+        .handle(question(7));
     assertThat(next().hasFound()).isFalse();
   }
 
@@ -56,7 +56,7 @@ final class ActivityResponderTest {
             },
             answers::add);
     for (int i = 1; i <= 5; i++) {
-      inspections.take(question(i));
+      inspections.handle(question(i));
     }
     assertThat(answers).isEmpty();
     hung.countDown();

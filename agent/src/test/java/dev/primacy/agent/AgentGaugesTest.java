@@ -5,17 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.ServerDetails;
-import dev.primacy.core.id.Address;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
@@ -77,7 +77,7 @@ final class AgentGaugesTest {
   }
 
   @Test
-  void anEffectUnderWayAndACloneThatWasGivenUpAreTold() throws Exception {
+  void aRunningEffectAndAnAbandonedCloneAreReported() throws Exception {
     Page page = page(facts(new ObservedServer.Absent()));
     assertThat(page.of("primacy_agent_effect_running_seconds"))
         .containsExactly(
@@ -113,7 +113,7 @@ final class AgentGaugesTest {
                 redial)) {
       metrics.gauges(
           new AgentGauges(
-              () -> Optional.of(new AgentGauges.Told(report, details.build(), now)),
+              () -> Optional.of(new AgentGauges.TimedReport(report, details.build(), now)),
               () -> Optional.of(new InstrumentedLocalServer.Running("clone", now)),
               () -> true,
               () -> List.of(link)));

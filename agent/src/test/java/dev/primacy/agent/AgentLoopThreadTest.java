@@ -2,28 +2,28 @@ package dev.primacy.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.id.ClusterId;
-import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.wal.Timeline;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.node.AgentLoop;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.order.Goal;
-import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.NodeController;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.fencing.AgentStateFile;
 import dev.primacy.fencing.LeaseFile;
 import dev.primacy.fencing.LeaseWatchdog;
@@ -52,7 +52,7 @@ final class AgentLoopThreadTest {
   private static final Goal.BePrimary LEAD =
       new Goal.BePrimary(
           new Epoch(2),
-          Reign.Origin.PROMOTED,
+          PrimaryEpoch.Origin.PROMOTED,
           new Timeline(2, 4001),
           Texts.at("1:100"),
           4,
@@ -114,7 +114,7 @@ final class AgentLoopThreadTest {
         FactsBuilder.facts(StandbyBuilder.aStandby().at("1:170").build()).token(7).build());
     int before = turns.get();
     for (int i = 0; i < 3; i++) {
-      awaitReport(r -> r.facts().equals(server.look()));
+      awaitReport(r -> r.facts().equals(server.observe()));
     }
     assertThat(turns.get()).as("systemd's watchdog sees that it works").isGreaterThan(before);
     assertThat(server.begun()).singleElement().isInstanceOf(Promote.class);
@@ -171,11 +171,11 @@ final class AgentLoopThreadTest {
     loop.post(new AgentEvent.OrderReceived(new Order(stamp, goal, Optional.of(incarnation))));
   }
 
-  private void awaitReport(Predicate<AgentReport> wished) throws InterruptedException {
+  private void awaitReport(Predicate<AgentReport> preferred) throws InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SOON);
     while (deadline - System.nanoTime() > 0) {
       AgentReport report = reports.poll(1, TimeUnit.SECONDS);
-      if (report != null && wished.test(report)) {
+      if (report != null && preferred.test(report)) {
         return;
       }
     }

@@ -41,7 +41,11 @@ final class HostShutdownTest {
 
   private static Optional<AgentReport> report(Goal goal) {
     AgentReport usual =
-        ClusterBuilder.aCluster().withPrimary("a").withStandby("b").sights().report("a");
+        ClusterBuilder.aCluster()
+            .withPrimary("a")
+            .withStandby("b")
+            .observationsByNode()
+            .report("a");
     AgentMemory memory = MemoryBuilder.aMemory().goal(goal).build();
     return Optional.of(
         new AgentReport(

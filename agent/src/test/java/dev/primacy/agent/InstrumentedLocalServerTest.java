@@ -19,9 +19,9 @@ final class InstrumentedLocalServerTest {
   private final Metrics metrics = Metrics.ofAgent("orders", "a");
 
   @Test
-  void looksAreTimed() {
+  void observationsAreTimed() {
     InstrumentedLocalServer server = new InstrumentedLocalServer(new Dutiful(true), metrics);
-    assertThat(server.look()).isEqualTo(FactsBuilder.facts().build());
+    assertThat(server.observe()).isEqualTo(FactsBuilder.facts().build());
     assertThat(page().value("primacy_agent_look_seconds_count", NODE.formatted("", "")))
         .isEqualTo(1);
   }
@@ -69,7 +69,7 @@ final class InstrumentedLocalServerTest {
     }
 
     @Override
-    public LocalFacts look() {
+    public LocalFacts observe() {
       return FactsBuilder.facts().build();
     }
 

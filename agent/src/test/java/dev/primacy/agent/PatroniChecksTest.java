@@ -88,7 +88,7 @@ final class PatroniChecksTest {
         .withPrimary("a")
         .withStandby("b")
         .sees("b", server)
-        .sights()
+        .observationsByNode()
         .report("b");
   }
 }

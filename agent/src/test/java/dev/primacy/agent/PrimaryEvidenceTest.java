@@ -18,11 +18,12 @@ final class PrimaryEvidenceTest {
   @CsvSource({"3, true, true", "3, false, false", "4, true, false"})
   void withoutACommitOnlyTheConfirmedPrimaryOfTheEpochPasses(
       long epoch, boolean confirmed, boolean passes) {
-    NodeStanding told =
+    NodeStanding reported =
         NodeStanding.newBuilder().setEpoch(epoch).setConfirmedPrimary(confirmed).build();
     try (ScheduledExecutorService manager = Executors.newSingleThreadScheduledExecutor()) {
       var _ =
-          manager.scheduleAtFixedRate(() -> evidence.confirmed(told), 0, 50, TimeUnit.MILLISECONDS);
+          manager.scheduleAtFixedRate(
+              () -> evidence.confirmed(reported), 0, 50, TimeUnit.MILLISECONDS);
 
       assertThat(evidence.isCurrent(new Epoch(3), () -> {})).isEqualTo(passes);
     }

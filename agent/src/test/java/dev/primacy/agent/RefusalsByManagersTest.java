@@ -32,7 +32,7 @@ final class RefusalsByManagersTest {
   }
 
   @Test
-  void anOldRefusalThatWasNotRenewedIsForgotten() {
+  void aRefusalThatWasNotRenewedExpires() {
     assertThat(refused(M2, Reason.NODE_CLAIMED_TWICE, 0)).isEmpty();
     for (long millis = 0; millis < 5000; millis += 500) {
       assertThat(refused(M1, Reason.NODE_CLAIMED_TWICE, millis)).isEmpty();

@@ -16,7 +16,7 @@ final class SlowServer implements LocalServer {
   private final AtomicReference<LocalFacts> facts;
   private final List<LocalEffect> begun = new CopyOnWriteArrayList<>();
   private final AtomicReference<CountDownLatch> end = new AtomicReference<>(new CountDownLatch(1));
-  private final AtomicInteger looks = new AtomicInteger();
+  private final AtomicInteger observations = new AtomicInteger();
   private volatile boolean givenUp;
   private volatile boolean broken;
 
@@ -28,8 +28,8 @@ final class SlowServer implements LocalServer {
     return List.copyOf(begun);
   }
 
-  int looks() {
-    return looks.get();
+  int observations() {
+    return observations.get();
   }
 
   void finds(LocalFacts next) {
@@ -47,8 +47,8 @@ final class SlowServer implements LocalServer {
   }
 
   @Override
-  public LocalFacts look() {
-    looks.incrementAndGet();
+  public LocalFacts observe() {
+    observations.incrementAndGet();
     return facts.get();
   }
 

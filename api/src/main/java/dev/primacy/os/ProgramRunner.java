@@ -25,14 +25,14 @@ public final class ProgramRunner {
   private static final int LONGEST_OUTPUT = 1 << 16;
   private static final int LINES_IN_MESSAGE = 5;
   // A process that the program left behind may keep the output open.
-  private static final Duration FOR_LAST_OUTPUT = Duration.ofSeconds(2);
+  private static final Duration LAST_OUTPUT_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration INTERVAL = Duration.ofMillis(50);
 
   private final ProcessBuilder builder;
   private final StringBuilder output = new StringBuilder(); // guarded by this
   private Consumer<String> onLine = line -> {};
   private String input = "";
-  private volatile boolean saidEnough;
+  private volatile boolean outputComplete;
 
   /**
    * The result of a run.
@@ -46,7 +46,7 @@ public final class ProgramRunner {
       return new Ended(Optional.of(reason), reason);
     }
 
-    public boolean isGood() {
+    public boolean succeeded() {
       return failure.isEmpty();
     }
 
@@ -160,8 +160,8 @@ public final class ProgramRunner {
               name() + (deadline.isGivenUp() ? " was cancelled" : " did not end in time"));
         }
       }
-      reader.join(FOR_LAST_OUTPUT.toMillis());
-      return result(saidEnough || process.exitValue() == 0);
+      reader.join(LAST_OUTPUT_TIMEOUT.toMillis());
+      return result(outputComplete || process.exitValue() == 0);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return Ended.unfinished(name() + " was interrupted");
@@ -191,7 +191,7 @@ public final class ProgramRunner {
         onLine.accept(line);
         keep(line);
         if (enough.test(line)) {
-          saidEnough = true;
+          outputComplete = true;
           kill(process);
           return;
         }
@@ -208,9 +208,9 @@ public final class ProgramRunner {
     }
   }
 
-  private synchronized Ended result(boolean isGood) {
+  private synchronized Ended result(boolean succeeded) {
     String text = output.toString();
-    if (isGood) {
+    if (succeeded) {
       return new Ended(Optional.empty(), text);
     }
     List<String> lines = text.lines().toList();

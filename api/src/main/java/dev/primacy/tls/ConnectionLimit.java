@@ -8,19 +8,19 @@ import java.util.function.Consumer;
 
 /**
  * Limits how many connections a port keeps open at once, in all and from one address. Each one
- * needs memory from before its first byte on, so a caller without a certificate could otherwise
- * end a manager.
+ * needs memory from before its first byte on, so a caller without a certificate could otherwise end
+ * a manager.
  */
 public final class ConnectionLimit {
 
   /** An application host may run many clients, and all tests run on one address. */
-  public static final int FROM_ONE_ADDRESS = 250;
+  public static final int MAX_PER_ADDRESS = 250;
 
   /** From here on, an address gets only a few, so that agents and managers still find room. */
   public static final int CROWDED = 1000;
 
-  public static final int FROM_ONE_ADDRESS_IF_CROWDED = 8;
-  public static final int IN_ALL = 1500;
+  public static final int MAX_PER_ADDRESS_IF_CROWDED = 8;
+  public static final int MAX_TOTAL = 1500;
 
   private final String port;
   private final int more;
@@ -48,8 +48,8 @@ public final class ConnectionLimit {
    */
   public synchronized boolean accepts(InetSocketAddress caller) {
     int same = open.getOrDefault(caller.getAddress(), 0);
-    int most = all < CROWDED + more ? FROM_ONE_ADDRESS : FROM_ONE_ADDRESS_IF_CROWDED;
-    if (same >= most || all >= IN_ALL + more) {
+    int limit = all < CROWDED + more ? MAX_PER_ADDRESS : MAX_PER_ADDRESS_IF_CROWDED;
+    if (same >= limit || all >= MAX_TOTAL + more) {
       log.accept(
           "the %s port refuses connections from %s, because too many are open"
               .formatted(port, caller.getAddress().getHostAddress()));

@@ -9,8 +9,8 @@ import java.util.function.Consumer;
  */
 public final class WarningLimit implements Consumer<String> {
 
-  private static final long SAME = Duration.ofMinutes(1).toNanos();
-  private static final long ANY = Duration.ofSeconds(1).toNanos();
+  private static final long REPEAT_INTERVAL = Duration.ofMinutes(1).toNanos();
+  private static final long MIN_INTERVAL = Duration.ofSeconds(1).toNanos();
 
   private final Consumer<String> log;
   private String last = "";
@@ -23,7 +23,7 @@ public final class WarningLimit implements Consumer<String> {
   @Override
   public synchronized void accept(String warning) {
     long now = System.nanoTime();
-    if (last.isEmpty() || now - lastAt > (warning.equals(last) ? SAME : ANY)) {
+    if (last.isEmpty() || now - lastAt > (warning.equals(last) ? REPEAT_INTERVAL : MIN_INTERVAL)) {
       last = warning;
       lastAt = now;
       log.accept(warning);

@@ -14,7 +14,7 @@ class ConnectionLimitTest {
 
   @Test
   void oneAddressCannotTakeTheConnectionsOfAnother() {
-    assertThat(accepted("10.0.0.1", 5000)).isEqualTo(ConnectionLimit.FROM_ONE_ADDRESS);
+    assertThat(accepted("10.0.0.1", 5000)).isEqualTo(ConnectionLimit.MAX_PER_ADDRESS);
     assertThat(accepted("10.0.0.2", 1)).isEqualTo(1);
     assertThat(log)
         .containsExactly(
@@ -23,7 +23,7 @@ class ConnectionLimitTest {
 
   @Test
   void aClosedConnectionMakesRoomForAnother() {
-    assertThat(accepted("10.0.0.1", 5000)).isEqualTo(ConnectionLimit.FROM_ONE_ADDRESS);
+    assertThat(accepted("10.0.0.1", 5000)).isEqualTo(ConnectionLimit.MAX_PER_ADDRESS);
     limit.closed(new InetSocketAddress("10.0.0.1", 1));
     assertThat(accepted("10.0.0.1", 5000)).isEqualTo(1);
   }
@@ -34,7 +34,7 @@ class ConnectionLimitTest {
     for (int host = 0; host < 250; host++) {
       all += accepted("10.0.0." + host, 100);
     }
-    assertThat(all).isEqualTo(ConnectionLimit.IN_ALL);
+    assertThat(all).isEqualTo(ConnectionLimit.MAX_TOTAL);
   }
 
   /** Otherwise many applications could keep the agents out. */
@@ -44,7 +44,7 @@ class ConnectionLimitTest {
       assertThat(accepted("10.0.0." + host, 100)).isEqualTo(100);
     }
     assertThat(accepted("10.0.0.1", 1)).isZero();
-    assertThat(accepted("10.0.0.99", 100)).isEqualTo(ConnectionLimit.FROM_ONE_ADDRESS_IF_CROWDED);
+    assertThat(accepted("10.0.0.99", 100)).isEqualTo(ConnectionLimit.MAX_PER_ADDRESS_IF_CROWDED);
   }
 
   private int accepted(String host, int attempts) {

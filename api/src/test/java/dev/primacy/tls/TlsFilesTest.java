@@ -110,13 +110,13 @@ class TlsFilesTest {
   }
 
   @Test
-  void aStrangerCannotFillTheLog(@TempDir Path other) throws Exception {
+  void anUntrustedPeerCannotFloodTheWarnings(@TempDir Path other) throws Exception {
     TestCa.create(other).issue(AGENT, YEAR);
     SSLContext manager = open(MANAGER).context(Set.of(CertificateRole.AGENT));
-    SSLContext stranger =
+    SSLContext untrusted =
         TlsFiles.open(other, AGENT, ignored -> {}).context(Set.of(CertificateRole.MANAGER));
     for (int i = 0; i < 3; i++) {
-      assertThatThrownBy(() -> connect(manager, stranger)).isInstanceOf(IOException.class);
+      assertThatThrownBy(() -> connect(manager, untrusted)).isInstanceOf(IOException.class);
     }
     assertThat(warnings).hasSizeLessThan(2);
   }
@@ -125,8 +125,8 @@ class TlsFilesTest {
   void aCertificateOfAnotherCaIsRefused(@TempDir Path other) throws Exception {
     TestCa.create(other).issue(AGENT, YEAR);
     SSLContext manager = open(MANAGER).context(Set.of(CertificateRole.AGENT));
-    TlsFiles stranger = TlsFiles.open(other, AGENT, ignored -> {});
-    assertThatThrownBy(() -> connect(manager, stranger.context(Set.of(CertificateRole.MANAGER))))
+    TlsFiles untrusted = TlsFiles.open(other, AGENT, ignored -> {});
+    assertThatThrownBy(() -> connect(manager, untrusted.context(Set.of(CertificateRole.MANAGER))))
         .isInstanceOf(IOException.class);
   }
 

@@ -7,10 +7,10 @@ import picocli.CommandLine;
 /** Creates each command and gives it its context. */
 final class CommandFactory implements CommandLine.IFactory {
 
-  private final CommandContext shell;
+  private final CommandContext context;
 
-  CommandFactory(CommandContext shell) {
-    this.shell = shell;
+  CommandFactory(CommandContext context) {
+    this.context = context;
   }
 
   @Override
@@ -18,7 +18,8 @@ final class CommandFactory implements CommandLine.IFactory {
     for (Constructor<?> constructor : type.getDeclaredConstructors()) {
       if (constructor.getParameterCount() == 1
           && constructor.getParameterTypes()[0].equals(CommandContext.class)) {
-        return type.cast(constructor.newInstance(shell));
+        constructor.setAccessible(true); // the commands lie in other packages
+        return type.cast(constructor.newInstance(context));
       }
     }
     return CommandLine.defaultFactory().create(type);

@@ -262,10 +262,10 @@ public final class AcknowledgedWriter implements AutoCloseable {
     return await(() -> acknowledged.cardinality() >= before + rows, limit);
   }
 
-  private synchronized boolean await(BooleanSupplier wished, Duration limit) {
+  private synchronized boolean await(BooleanSupplier preferred, Duration limit) {
     long deadline = System.nanoTime() + limit.toNanos();
     try {
-      while (!wished.getAsBoolean()) {
+      while (!preferred.getAsBoolean()) {
         long left = (deadline - System.nanoTime()) / 1_000_000;
         if (left <= 0) {
           return false;

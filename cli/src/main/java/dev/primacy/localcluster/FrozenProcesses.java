@@ -39,7 +39,7 @@ public final class FrozenProcesses implements AutoCloseable {
       return;
     }
     ProgramRunner.Ended ended = ProgramRunner.run(command, "", LIMIT);
-    if (!ended.isGood() && alive.stream().allMatch(ProcessHandle::isAlive)) {
+    if (!ended.succeeded() && alive.stream().allMatch(ProcessHandle::isAlive)) {
       throw new IllegalStateException(
           "'%s' failed: %s".formatted(String.join(" ", command), ended.lastLine()));
     }

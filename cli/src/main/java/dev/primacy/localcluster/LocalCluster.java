@@ -53,7 +53,7 @@ public final class LocalCluster implements AutoCloseable {
   private static final Duration POLL = Duration.ofMillis(200);
   // The log may grow by a few entries between two queries.
   private static final long CAUGHT_UP = 5;
-  private static final Duration GLANCE = Duration.ofMillis(5);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
   private static final Duration MANAGERS_UP = Duration.ofMinutes(1);
   private static final Duration READY = Duration.ofMinutes(1);
   private static final Set<SwitchoverCheck> COMING =
@@ -68,25 +68,25 @@ public final class LocalCluster implements AutoCloseable {
   private final LocalClusterProcesses processes;
   private @Nullable ManagerClient managers; // guarded by this
 
-  private LocalCluster(LocalClusterLayout.Wish wish, Optional<HostPlacement> site, boolean learns) {
-    this.plan = LocalClusterLayout.of(wish, site.orElseGet(() -> Ports.ofThisHost(ports)));
+  private LocalCluster(LocalClusterLayout.Spec spec, Optional<HostPlacement> site, boolean learns) {
+    this.plan = LocalClusterLayout.of(spec, site.orElseGet(() -> Ports.ofThisHost(ports)));
     this.processes =
         new LocalClusterProcesses(plan, StagedProgram.launcher(plan.program()), learns);
   }
 
   /** Writes all files that the processes need, but starts none. */
-  public static LocalCluster prepare(LocalClusterLayout.Wish wish) {
-    return written(new LocalCluster(wish, Optional.empty(), false));
+  public static LocalCluster prepare(LocalClusterLayout.Spec spec) {
+    return written(new LocalCluster(spec, Optional.empty(), false));
   }
 
   /** Writes all files for a cluster on the given hosts, but starts no process. */
-  public static LocalCluster prepare(LocalClusterLayout.Wish wish, HostPlacement site) {
-    return written(new LocalCluster(wish, Optional.of(site), false));
+  public static LocalCluster prepare(LocalClusterLayout.Spec spec, HostPlacement site) {
+    return written(new LocalCluster(spec, Optional.of(site), false));
   }
 
   /** Writes all files for a cluster whose processes save a start-up cache when they end. */
-  static LocalCluster prepareToLearn(LocalClusterLayout.Wish wish) {
-    return written(new LocalCluster(wish, Optional.empty(), true));
+  static LocalCluster prepareToLearn(LocalClusterLayout.Spec spec) {
+    return written(new LocalCluster(spec, Optional.empty(), true));
   }
 
   private static LocalCluster written(LocalCluster cluster) {
@@ -171,11 +171,11 @@ public final class LocalCluster implements AutoCloseable {
    * Waits until the managers' answer meets the condition. Fails at once if a process ends by
    * itself.
    */
-  public StatusResponse await(String what, Duration limit, Predicate<StatusResponse> wished) {
+  public StatusResponse await(String what, Duration limit, Predicate<StatusResponse> preferred) {
     long deadline = System.nanoTime() + limit.toNanos();
     while (deadline - System.nanoTime() > 0) {
       Optional<StatusResponse> status = status();
-      if (status.filter(wished).isPresent()) {
+      if (status.filter(preferred).isPresent()) {
         return status.get();
       }
       processes.requireNoneEnded();
@@ -281,7 +281,7 @@ public final class LocalCluster implements AutoCloseable {
       if (leads) {
         return true;
       }
-      LockSupport.parkNanos(GLANCE.toNanos());
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }
     return false;
   }
@@ -345,14 +345,14 @@ public final class LocalCluster implements AutoCloseable {
    */
   public void switchover(NodeId to) {
     long deadline = System.nanoTime() + READY.toNanos();
-    SwitchoverResponse ordered = requestSwitchover(to);
-    while (comesByItself(ordered) && deadline - System.nanoTime() > 0) {
+    SwitchoverResponse response = requestSwitchover(to);
+    while (comesByItself(response) && deadline - System.nanoTime() > 0) {
       pause();
-      ordered = requestSwitchover(to);
+      response = requestSwitchover(to);
     }
-    if (ordered.getOperation() == 0) {
+    if (response.getOperation() == 0) {
       throw new CommandFailure(
-          Exit.FAILED, "no switchover to %s: %s".formatted(to, ordered.getFindingsList()));
+          Exit.FAILED, "no switchover to %s: %s".formatted(to, response.getFindingsList()));
     }
   }
 
@@ -373,7 +373,7 @@ public final class LocalCluster implements AutoCloseable {
     }
     try (ManagerClient patient =
         new ManagerClient(plan.managerAddresses(), LEADER_AGREED, plan.certificate())) {
-      patient.order(operator -> operator.createCluster(request.build()));
+      patient.change(operator -> operator.createCluster(request.build()));
     }
   }
 
@@ -382,7 +382,7 @@ public final class LocalCluster implements AutoCloseable {
     try (ManagerClient one =
         new ManagerClient(List.of(manager.api()), ANSWER, plan.certificate())) {
       return one
-          .operator(operator -> operator.status(StatusRequest.getDefaultInstance()))
+          .query(operator -> operator.status(StatusRequest.getDefaultInstance()))
           .getManagersList()
           .stream()
           .filter(m -> m.getId().equals(manager.id().name()))
@@ -403,7 +403,7 @@ public final class LocalCluster implements AutoCloseable {
     SwitchoverRequest request = switchoverTo(to).build();
     try (ManagerClient patient =
         new ManagerClient(plan.managerAddresses(), LEADER_AGREED, plan.certificate())) {
-      return patient.order(operator -> operator.switchover(request));
+      return patient.change(operator -> operator.switchover(request));
     }
   }
 

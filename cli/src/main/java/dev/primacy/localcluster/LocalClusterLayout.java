@@ -65,8 +65,8 @@ public record LocalClusterLayout(
     }
 
     /** The file with the manager's output. */
-    public Path log() {
-      return directory.resolve(LocalClusterProcesses.LOG);
+    public Path logFile() {
+      return directory.resolve(LocalClusterProcesses.LOG_FILE);
     }
   }
 
@@ -113,7 +113,7 @@ public record LocalClusterLayout(
    *     is practically no limit, because a local cluster is there to be broken again and again
    * @param hasTls whether all connections are secured by certificates
    */
-  public record Wish(
+  public record Spec(
       Path directory,
       Path binDir,
       OsUser user,
@@ -124,41 +124,41 @@ public record LocalClusterLayout(
 
     public static final int ANY_NUMBER = 1_000_000;
 
-    public Wish(Path directory, Path binDir, OsUser user, int nodes, boolean isAsync) {
+    public Spec(Path directory, Path binDir, OsUser user, int nodes, boolean isAsync) {
       this(directory, binDir, user, nodes, isAsync, ANY_NUMBER, false);
     }
   }
 
   /** Returns the layout of a cluster as the caller wishes it, on the given hosts. */
-  public static LocalClusterLayout of(Wish wish, HostPlacement site) {
+  public static LocalClusterLayout of(Spec spec, HostPlacement site) {
     return new LocalClusterLayout(
-        wish.directory(),
-        wish.binDir(),
-        wish.user(),
+        spec.directory(),
+        spec.binDir(),
+        spec.user(),
         new ClusterId("demo"),
-        wish.isAsync(),
-        wish.maxFailovers(),
-        wish.hasTls(),
-        IntStream.range(0, MANAGERS).mapToObj(i -> manager(wish, i, site)).toList(),
-        IntStream.range(0, wish.nodes()).mapToObj(i -> node(wish, i, site)).toList());
+        spec.isAsync(),
+        spec.maxFailovers(),
+        spec.hasTls(),
+        IntStream.range(0, MANAGERS).mapToObj(i -> manager(spec, i, site)).toList(),
+        IntStream.range(0, spec.nodes()).mapToObj(i -> node(spec, i, site)).toList());
   }
 
-  private static PlannedManager manager(Wish wish, int index, HostPlacement site) {
+  private static PlannedManager manager(Spec spec, int index, HostPlacement site) {
     String name = "m" + (index + 1);
     return new PlannedManager(
         new ManagerId(name),
-        wish.directory().resolve(name),
+        spec.directory().resolve(name),
         site.address(index, API),
         site.address(index, RAFT),
         site.address(index, MANAGER_HTTP),
         site.prefix(index));
   }
 
-  private static PlannedNode node(Wish wish, int index, HostPlacement site) {
+  private static PlannedNode node(Spec spec, int index, HostPlacement site) {
     String name = "n" + (index + 1);
     return new PlannedNode(
         new NodeId(name),
-        wish.directory().resolve(name),
+        spec.directory().resolve(name),
         site.address(index, POSTGRES),
         site.address(index, AGENT_HTTP),
         site.prefix(index));

@@ -24,7 +24,7 @@ final class LocalClusterProcesses {
   static final String LEARNT = "learnt.aot";
 
   /** The name of the file in its directory to which a process appends its output. */
-  static final String LOG = "log";
+  static final String LOG_FILE = "log";
 
   private static final Duration FIRST_RUN = Duration.ofMinutes(1);
 
@@ -64,7 +64,8 @@ final class LocalClusterProcesses {
     if (learns) {
       environment.put("PRIMACY_CACHE_OUTPUT", directory.resolve(LEARNT).toString());
     }
-    return new RestartableProcess(role + " " + name, command, environment, directory.resolve(LOG));
+    return new RestartableProcess(
+        role + " " + name, command, environment, directory.resolve(LOG_FILE));
   }
 
   private Map<String, String> environment() {
@@ -96,7 +97,7 @@ final class LocalClusterProcesses {
     environment().forEach((name, value) -> command.add(name + "=" + value));
     command.addAll(List.of("PRIMACY_CACHE=off", launcher.toString(), "version"));
     ProgramRunner.Ended tried = ProgramRunner.run(plan.user().run(command), "", FIRST_RUN);
-    if (!tried.isGood()) {
+    if (!tried.succeeded()) {
       throw new CommandFailure(
           Exit.CONFIGURATION,
           "user %s cannot run Java %s from %s: %s; install the JDK where all users may read it,"

@@ -143,7 +143,7 @@ public final class NodePostgres {
   /** Executes one statement. It is passed on standard input, because all users see arguments. */
   public String sql(String statement) {
     ProgramRunner.Ended ended = ProgramRunner.run(psql(), statement + ";\n", STATEMENT);
-    if (!ended.isGood()) {
+    if (!ended.succeeded()) {
       throw new CommandFailure(
           Exit.FAILED, "%s refused a statement: %s".formatted(node.id(), ended.lastLine()));
     }

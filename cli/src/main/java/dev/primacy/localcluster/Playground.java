@@ -22,13 +22,13 @@ public final class Playground {
 
   private final PlaygroundDiscoveryDirectory markers;
   private final boolean isKept;
-  private final Function<LocalClusterLayout.Wish, LocalCluster> preparation;
+  private final Function<LocalClusterLayout.Spec, LocalCluster> preparation;
   private final AtomicBoolean isStopping = new AtomicBoolean();
   // Guarded by this. So a cluster to be stopped is either complete or not begun yet.
   private Optional<LocalCluster> prepared = Optional.empty();
   private volatile Optional<Thread> preparing = Optional.empty();
   private volatile Optional<Path> marker = Optional.empty();
-  private volatile Optional<WriterLog> writer = Optional.empty();
+  private volatile Optional<WriterHistory> writer = Optional.empty();
   private volatile boolean hasFailed;
 
   /**
@@ -44,7 +44,7 @@ public final class Playground {
   private Playground(
       PlaygroundDiscoveryDirectory markers,
       boolean isKept,
-      Function<LocalClusterLayout.Wish, LocalCluster> preparation) {
+      Function<LocalClusterLayout.Spec, LocalCluster> preparation) {
     this.markers = markers;
     this.isKept = isKept;
     this.preparation = preparation;
@@ -56,13 +56,13 @@ public final class Playground {
   }
 
   /** Writes all files that the processes need, unless the playground is already being stopped. */
-  public synchronized LocalCluster prepare(Supplier<LocalClusterLayout.Wish> wish) {
+  public synchronized LocalCluster prepare(Supplier<LocalClusterLayout.Spec> spec) {
     preparing = Optional.of(Thread.currentThread());
     try {
       if (isStopping()) {
         throw new CommandFailure(Exit.FAILED, "stopped before anything was started");
       }
-      LocalCluster cluster = preparation.apply(wish.get());
+      LocalCluster cluster = preparation.apply(spec.get());
       prepared = Optional.of(cluster);
       return cluster;
     } finally {
@@ -76,7 +76,7 @@ public final class Playground {
   }
 
   /** Starts all processes, and returns when all standbys stream and the test writer writes. */
-  public WriterLog start(LocalCluster cluster, Consumer<String> progress) {
+  public WriterHistory start(LocalCluster cluster, Consumer<String> progress) {
     try {
       return startAll(cluster, progress);
     } catch (CommandFailure e) {
@@ -90,7 +90,7 @@ public final class Playground {
     hasFailed = !isStopping();
   }
 
-  private WriterLog startAll(LocalCluster cluster, Consumer<String> progress) {
+  private WriterHistory startAll(LocalCluster cluster, Consumer<String> progress) {
     leaveMarker(cluster);
     cluster.startManagers(progress);
     leaveMarker(cluster);
@@ -99,10 +99,10 @@ public final class Playground {
     cluster.awaitSteady(STEADY, progress);
     cluster.makeApplication(progress);
     try {
-      WriterLog log =
-          new WriterLog(AcknowledgedWriter.start(cluster.connectionString(), BETWEEN_ROWS));
-      writer = Optional.of(log);
-      return log;
+      WriterHistory history =
+          new WriterHistory(AcknowledgedWriter.start(cluster.connectionString(), BETWEEN_ROWS));
+      writer = Optional.of(history);
+      return history;
     } catch (SQLException e) {
       throw new CommandFailure(
           Exit.FAILED, "the writer cannot reach the primary: " + e.getMessage());
@@ -159,7 +159,7 @@ public final class Playground {
 
   private void stop(LocalCluster cluster, Consumer<String> progress) {
     progress.accept("stopping");
-    writer.ifPresent(WriterLog::close);
+    writer.ifPresent(WriterHistory::close);
     cluster.close();
     boolean isWanted = isKept || hasFailed; // after a failure, the logs show the reason
     try {

@@ -45,15 +45,15 @@ final class Ports implements HostPlacement {
     return List.of();
   }
 
-  Address take(int wished) {
-    for (int port = wished; port <= HIGHEST; port++) {
+  Address take(int preferred) {
+    for (int port = preferred; port <= HIGHEST; port++) {
       if (!given.contains(port) && isFree.test(port)) {
         given.add(port);
         return new Address(LOOPBACK, port);
       }
     }
     throw new CommandFailure(
-        Exit.FAILED, "no port from %d to %d is free on loopback".formatted(wished, HIGHEST));
+        Exit.FAILED, "no port from %d to %d is free on loopback".formatted(preferred, HIGHEST));
   }
 
   static boolean canBeBound(int port) {

@@ -22,7 +22,7 @@ final class RestartableProcess {
   private final String name;
   private final List<String> command;
   private final Map<String, String> environment;
-  private final Path log;
+  private final Path logFile;
   private Optional<Process> process = Optional.empty();
   private boolean isRetired;
   private boolean isKilledByUs;
@@ -30,13 +30,14 @@ final class RestartableProcess {
   /**
    * Describes a process without starting it.
    *
-   * @param log the file to which the process appends its output, across restarts
+   * @param logFile the file to which the process appends its output, across restarts
    */
-  RestartableProcess(String name, List<String> command, Map<String, String> environment, Path log) {
+  RestartableProcess(
+      String name, List<String> command, Map<String, String> environment, Path logFile) {
     this.name = name;
     this.command = inItsOwnSession(command);
     this.environment = Map.copyOf(environment);
-    this.log = log;
+    this.logFile = logFile;
   }
 
   /**
@@ -60,7 +61,7 @@ final class RestartableProcess {
     try {
       process =
           Optional.of(
-              new ProgramRunner(command).withOnly(environment).inRootDirectory().start(log));
+              new ProgramRunner(command).withOnly(environment).inRootDirectory().start(logFile));
       isKilledByUs = false;
     } catch (IOException e) {
       throw new CommandFailure(Exit.FAILED, "cannot start %s: %s".formatted(name, e.getMessage()));
@@ -121,7 +122,7 @@ final class RestartableProcess {
   /** Returns the last line of the log. If the process ended by itself, it usually says why. */
   String lastWords() {
     try {
-      return Files.readString(log, StandardCharsets.UTF_8)
+      return Files.readString(logFile, StandardCharsets.UTF_8)
           .lines()
           .filter(line -> !line.isBlank() && !line.startsWith("\tat "))
           .reduce((_, line) -> line)

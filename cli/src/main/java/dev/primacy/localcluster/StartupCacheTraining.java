@@ -99,11 +99,11 @@ public final class StartupCacheTraining {
   /**
    * Creates both caches, which takes about a minute. All other files are removed.
    *
-   * @param wish the local cluster to run, with at least three nodes
+   * @param spec the local cluster to run, with at least three nodes
    */
   public static void run(
       PlaygroundDiscoveryDirectory markers,
-      Supplier<LocalClusterLayout.Wish> wish,
+      Supplier<LocalClusterLayout.Spec> spec,
       Consumer<String> progress) {
     Path home = StagedProgram.home();
     if (!isPossible()) {
@@ -115,7 +115,7 @@ public final class StartupCacheTraining {
     Runtime.getRuntime()
         .addShutdownHook(Thread.ofPlatform().unstarted(() -> playground.stop(progress)));
     try {
-      LocalCluster cluster = playground.prepare(wish);
+      LocalCluster cluster = playground.prepare(spec);
       progress.accept("the files are in " + cluster.plan().directory());
       var _ = playground.start(cluster, progress);
       new StartupCacheTraining(cluster, home, progress).run();

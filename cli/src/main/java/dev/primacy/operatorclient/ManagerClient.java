@@ -100,7 +100,7 @@ public final class ManagerClient implements AutoCloseable {
   }
 
   /** Sends a request that changes nothing, so that it may be repeated. */
-  public <T> T operator(Function<OperatorServiceBlockingStub, T> question) {
+  public <T> T query(Function<OperatorServiceBlockingStub, T> question) {
     return ask(channel -> question.apply(operators(channel)), Kind.QUESTION);
   }
 
@@ -113,7 +113,7 @@ public final class ManagerClient implements AutoCloseable {
     Function<ManagedChannel, T> asked = channel -> question.apply(operators(channel));
     return leading()
         .flatMap(address -> answer(ask(address, asked, Kind.QUESTION)))
-        .orElseGet(() -> operator(question));
+        .orElseGet(() -> query(question));
   }
 
   private StatusResponse status(ManagedChannel channel) {
@@ -166,7 +166,7 @@ public final class ManagerClient implements AutoCloseable {
    * Sends a request that changes something. Once a manager may have received it, it is not sent to
    * another one.
    */
-  public <T> T order(Function<OperatorServiceBlockingStub, T> request) {
+  public <T> T change(Function<OperatorServiceBlockingStub, T> request) {
     return ask(
         channel ->
             request.apply(

@@ -1,10 +1,10 @@
 package dev.primacy.cli;
 
-import dev.primacy.cli.command.CommandContext;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.output.Answers;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -130,7 +130,7 @@ final class CommandFactoryTest {
 
   @Test
   void anOperationThatNobodyRemembersIsSaidToBeUnknown() {
-    assertThat(run("explain", Long.toString(FakeOperators.FORGOTTEN))).isEqualTo(1);
+    assertThat(run("explain", Long.toString(FakeOperators.NO_LONGER_RECORDED))).isEqualTo(1);
     assertThat(out()).isEmpty();
     assertThat(err())
         .isEqualTo(

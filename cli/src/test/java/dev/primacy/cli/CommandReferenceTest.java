@@ -1,8 +1,8 @@
 package dev.primacy.cli;
 
-import dev.primacy.cli.command.CommandContext;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.cli.command.CommandContext;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -64,7 +64,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImplBase
     implements AutoCloseable {
 
-  static final long FORGOTTEN = 1;
+  static final long NO_LONGER_RECORDED = 1;
 
   private static final long SWITCHOVER = 40;
 
@@ -192,7 +192,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   public void explain(ExplainRequest request, StreamObserver<ExplainResponse> observer) {
     ExplainResponse.Builder response =
         ExplainResponse.newBuilder().setCluster(request.getCluster());
-    if (request.getOperation() != FORGOTTEN) {
+    if (request.getOperation() != NO_LONGER_RECORDED) {
       response.setOperation(
           request.getOperation() == SWITCHOVER ? switchover() : Answers.failover());
     }

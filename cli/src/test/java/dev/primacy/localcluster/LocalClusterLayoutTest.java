@@ -35,9 +35,9 @@ final class LocalClusterLayoutTest {
   }
 
   private LocalClusterLayout plan(Set<Integer> taken) {
-    LocalClusterLayout.Wish wish =
-        new LocalClusterLayout.Wish(home.resolve("p"), binDir, CALLER, 3, false);
-    return LocalClusterLayout.of(wish, new Ports(port -> !taken.contains(port)));
+    LocalClusterLayout.Spec spec =
+        new LocalClusterLayout.Spec(home.resolve("p"), binDir, CALLER, 3, false);
+    return LocalClusterLayout.of(spec, new Ports(port -> !taken.contains(port)));
   }
 
   private static Stream<Address> addresses(LocalClusterLayout plan) {

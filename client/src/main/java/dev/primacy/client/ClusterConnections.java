@@ -27,7 +27,7 @@ import org.postgresql.PGProperty;
 final class ClusterConnections implements AutoCloseable {
   static final Duration RETRY_PAUSE = Duration.ofMillis(100);
 
-  private static final System.Logger LOG = System.getLogger(PrimacyDataSource.class.getName());
+  private static final System.Logger LOGGER = System.getLogger(PrimacyDataSource.class.getName());
   // The driver blocks on a silent host, also while it closes a connection with TLS.
   private static final Executor THREADS =
       Executors.newCachedThreadPool(TopologyClient.daemons("primacy-jdbc"));
@@ -202,7 +202,7 @@ final class ClusterConnections implements AutoCloseable {
     try {
       jdbc.abort(THREADS);
     } catch (SQLException e) {
-      LOG.log(System.Logger.Level.WARNING, "cannot cut a connection", e);
+      LOGGER.log(System.Logger.Level.WARNING, "cannot cut a connection", e);
     }
   }
 

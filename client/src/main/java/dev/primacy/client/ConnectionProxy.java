@@ -46,21 +46,22 @@ record ConnectionProxy(
         if ((boolean) arguments[0] && !connection.jdbc().getAutoCommit()) {
           commit(); // the driver would commit without checking the warnings
         }
-        yield passOn(method, arguments);
+        yield delegate(method, arguments);
       }
       case "createStatement", "prepareStatement", "prepareCall" ->
           new StatementProxy(
-                  (Statement) Objects.requireNonNull(passOn(method, arguments)), (Connection) proxy)
+                  (Statement) Objects.requireNonNull(delegate(method, arguments)),
+                  (Connection) proxy)
               .create(method.getReturnType());
       case "close", "abort" -> {
         cluster.forget(connection);
-        yield passOn(method, arguments);
+        yield delegate(method, arguments);
       }
-      default -> passOn(method, arguments);
+      default -> delegate(method, arguments);
     };
   }
 
-  private @Nullable Object passOn(Method method, Object[] arguments) throws Throwable {
+  private @Nullable Object delegate(Method method, Object[] arguments) throws Throwable {
     try {
       return method.invoke(connection.jdbc(), arguments);
     } catch (InvocationTargetException e) {
@@ -112,8 +113,8 @@ record ConnectionProxy(
   /** PostgreSQL calls such a commit successful, although no standby may have it. */
   static void failIfWaitWasCancelled(@Nullable SQLWarning first) throws SQLException {
     for (SQLWarning warning = first; warning != null; warning = warning.getNextWarning()) {
-      if (warning instanceof PSQLWarning told
-          && "SyncRepWaitForLSN".equals(told.getServerErrorMessage().getRoutine())) {
+      if (warning instanceof PSQLWarning serverWarning
+          && "SyncRepWaitForLSN".equals(serverWarning.getServerErrorMessage().getRoutine())) {
         throw new SQLException(warning.getMessage(), "08007");
       }
     }

@@ -16,7 +16,7 @@ final class ListenerQueue {
 
   private final Consumer<Topology> consumer;
   private final Executor executor;
-  private final SortedMap<String, Topology> untold = new TreeMap<>();
+  private final SortedMap<String, Topology> pending = new TreeMap<>();
   private boolean running;
   private boolean closed;
 
@@ -27,29 +27,29 @@ final class ListenerQueue {
 
   /** Queues a topology for delivery. It never blocks. */
   synchronized void offer(Topology topology) {
-    untold.put(topology.cluster(), topology);
+    pending.put(topology.cluster(), topology);
     start();
   }
 
   /** Ends the delivery. Only a call that has already begun is completed. */
   synchronized void close() {
     closed = true;
-    untold.clear();
+    pending.clear();
   }
 
   private synchronized void start() {
-    if (running || closed || untold.isEmpty()) {
+    if (running || closed || pending.isEmpty()) {
       return;
     }
     running = true;
     try {
-      executor.execute(this::tellAll);
+      executor.execute(this::deliverAll);
     } catch (RejectedExecutionException e) {
       closed = true; // the client is closed
     }
   }
 
-  private void tellAll() {
+  private void deliverAll() {
     try {
       for (Topology next = next(); next != null; next = next()) {
         consumer.accept(next);
@@ -61,7 +61,7 @@ final class ListenerQueue {
   }
 
   private synchronized @Nullable Topology next() {
-    return untold.isEmpty() ? null : untold.remove(untold.firstKey());
+    return pending.isEmpty() ? null : pending.remove(pending.firstKey());
   }
 
   private synchronized void again() {

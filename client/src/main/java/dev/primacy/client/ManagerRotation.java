@@ -25,14 +25,14 @@ final class ManagerRotation {
   private final long longestMillis;
   private final Random random;
   // How many of `managers`, from the first on, are managers of the group as far as is known.
-  private int present;
+  private int current;
   private int next;
   private int failures;
 
   ManagerRotation(List<String> managers, Duration longest, Random random) {
     this.configured = List.copyOf(managers);
     this.managers = new ArrayList<>(managers);
-    this.present = managers.size();
+    this.current = managers.size();
     this.longestMillis = longest.toMillis();
     this.random = random;
     Collections.shuffle(this.managers, random);
@@ -50,7 +50,7 @@ final class ManagerRotation {
    * @param all empty if that manager does not know all of them
    */
   void learn(List<String> all) {
-    if (all.isEmpty() || Set.copyOf(managers.subList(0, present)).equals(Set.copyOf(all))) {
+    if (all.isEmpty() || Set.copyOf(managers.subList(0, current)).equals(Set.copyOf(all))) {
       return;
     }
     String chosen = managers.get((next + managers.size() - 1) % managers.size());
@@ -62,7 +62,7 @@ final class ManagerRotation {
     managers.clear();
     managers.addAll(group);
     configured.stream().filter(manager -> !group.contains(manager)).forEach(managers::add);
-    present = group.size();
+    current = group.size();
     next = 0;
   }
 
@@ -73,7 +73,7 @@ final class ManagerRotation {
   /** Resets the pauses, because the current manager is useful. */
   void arrived() {
     failures = 0;
-    if (next >= present) {
+    if (next >= current) {
       next = 0;
     }
   }

@@ -22,7 +22,7 @@ import org.postgresql.ds.PGSimpleDataSource;
  * not set. Set all properties before the first connection.
  */
 public final class PrimacyDataSource extends PGSimpleDataSource implements AutoCloseable {
-  private static final System.Logger LOG = System.getLogger(PrimacyDataSource.class.getName());
+  private static final System.Logger LOGGER = System.getLogger(PrimacyDataSource.class.getName());
   private static final int DEFAULT_WAIT_SECONDS = 30;
 
   private String managers = "";
@@ -133,7 +133,7 @@ public final class PrimacyDataSource extends PGSimpleDataSource implements AutoC
             TlsFiles.open(
                 Path.of(certificates),
                 CertificateRole.CLIENT,
-                warning -> LOG.log(System.Logger.Level.WARNING, warning)));
+                warning -> LOGGER.log(System.Logger.Level.WARNING, warning)));
       }
       return client.connect();
     } catch (IOException e) {

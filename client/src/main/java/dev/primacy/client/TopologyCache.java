@@ -24,7 +24,7 @@ final class TopologyCache {
   private final Condition changed = lock.newCondition();
   private final SortedMap<String, Topology> newest = new TreeMap<>();
   private final List<ListenerQueue> listeners = new ArrayList<>();
-  private OptionalLong vouchedAtNanos = OptionalLong.empty();
+  private OptionalLong confirmedAtNanos = OptionalLong.empty();
   private Optional<String> closed = Optional.empty();
 
   TopologyCache(LongSupplier nanoClock) {
@@ -32,12 +32,12 @@ final class TopologyCache {
   }
 
   /** Takes a topology that a manager sent. */
-  void learn(Topology told) {
+  void learn(Topology received) {
     locked(() -> {
-      Topology known = newest.get(told.cluster());
-      if (known == null || !(told.isOlderThan(known) || told.equals(known))) {
-        newest.put(told.cluster(), told);
-        listeners.forEach(listener -> listener.offer(told));
+      Topology known = newest.get(received.cluster());
+      if (known == null || !(received.isOlderThan(known) || received.equals(known))) {
+        newest.put(received.cluster(), received);
+        listeners.forEach(listener -> listener.offer(received));
         changed.signalAll();
       }
     });
@@ -52,8 +52,8 @@ final class TopologyCache {
    * Notes that the known topologies are current. A manager confirmed that: it knows a leader, and
    * its log reaches at least as far.
    */
-  void vouch() {
-    locked(() -> vouchedAtNanos = OptionalLong.of(nanoClock.getAsLong()));
+  void confirmCurrent() {
+    locked(() -> confirmedAtNanos = OptionalLong.of(nanoClock.getAsLong()));
   }
 
   List<Topology> all() {
@@ -119,8 +119,8 @@ final class TopologyCache {
   }
 
   private Optional<Duration> age() {
-    return vouchedAtNanos.isPresent()
-        ? Optional.of(Duration.ofNanos(nanoClock.getAsLong() - vouchedAtNanos.getAsLong()))
+    return confirmedAtNanos.isPresent()
+        ? Optional.of(Duration.ofNanos(nanoClock.getAsLong() - confirmedAtNanos.getAsLong()))
         : Optional.empty();
   }
 

@@ -34,13 +34,13 @@ import java.util.regex.Pattern;
  */
 public final class TopologyClient implements AutoCloseable {
 
-  private final TopologyCache knowledge;
+  private final TopologyCache cache;
   private final List<TopologyFollower> followers = new ArrayList<>();
   private final ScheduledThreadPoolExecutor thread;
   private final ExecutorService listening;
 
   private TopologyClient(Builder settings) {
-    knowledge = new TopologyCache(System::nanoTime);
+    cache = new TopologyCache(System::nanoTime);
     listening = Executors.newCachedThreadPool(daemons("primacy-listener"));
     thread =
         new ScheduledThreadPoolExecutor(
@@ -52,7 +52,7 @@ public final class TopologyClient implements AutoCloseable {
               settings.cluster,
               settings.silence,
               ConnectionSecurity.toManager(settings.tls),
-              knowledge,
+              cache,
               new ManagerRotation(settings.managers, settings.longestPause, new Random()),
               thread,
               inUse));
@@ -70,12 +70,12 @@ public final class TopologyClient implements AutoCloseable {
 
   /** The newest known topology of a cluster; empty until a manager has sent one. */
   public Optional<KnownTopology> known(String cluster) {
-    return knowledge.of(cluster);
+    return cache.of(cluster);
   }
 
   /** The newest known topology of every cluster, ordered by name. */
   public List<Topology> all() {
-    return knowledge.all();
+    return cache.all();
   }
 
   /** The manager that currently confirms what the client knows; empty while none does. */
@@ -95,9 +95,9 @@ public final class TopologyClient implements AutoCloseable {
    */
   public Listening listen(Consumer<Topology> listener) {
     ListenerQueue added = new ListenerQueue(listener, listening);
-    knowledge.add(added);
+    cache.add(added);
     return () -> {
-      knowledge.remove(added);
+      cache.remove(added);
       added.close();
     };
   }
@@ -110,7 +110,7 @@ public final class TopologyClient implements AutoCloseable {
   public Topology await(String cluster, Predicate<Topology> wanted, Duration timeout)
       throws InterruptedException, TimeoutException {
     try {
-      return knowledge.await(cluster, wanted, timeout);
+      return cache.await(cluster, wanted, timeout);
     } catch (TimeoutException e) {
       TimeoutException more =
           new TimeoutException(e.getMessage() + trouble().map(t -> "; " + t).orElse(""));
@@ -122,7 +122,7 @@ public final class TopologyClient implements AutoCloseable {
   /** Closes the connection, and ends all waiting calls. */
   @Override
   public void close() {
-    knowledge.close("the client is closed");
+    cache.close("the client is closed");
     thread.execute(() -> {
       followers.forEach(TopologyFollower::stop);
       thread.shutdownNow();

@@ -24,16 +24,16 @@ final class TopologyFollower implements TopologySubscription.Owner {
   private final Optional<String> cluster;
   private final long silenceNanos;
   private final ChannelCredentials credentials;
-  private final TopologyCache knowledge;
-  private final ManagerRotation itinerary;
+  private final TopologyCache cache;
+  private final ManagerRotation rotation;
   private final ScheduledExecutorService thread;
   private final List<String> inUse;
   private final Map<String, Topology> received = new HashMap<>();
 
   private @Nullable TopologySubscription stream;
   private long heardAtNanos;
-  private long vouchedAtNanos;
-  private boolean vouching;
+  private long confirmedAtNanos;
+  private boolean managerIsCurrent;
 
   private volatile Optional<String> manager = Optional.empty();
   private volatile Optional<String> trouble = Optional.empty();
@@ -47,21 +47,21 @@ final class TopologyFollower implements TopologySubscription.Owner {
       Optional<String> cluster,
       Duration silence,
       ChannelCredentials credentials,
-      TopologyCache knowledge,
-      ManagerRotation itinerary,
+      TopologyCache cache,
+      ManagerRotation rotation,
       ScheduledExecutorService thread,
       List<String> inUse) {
     this.inUse = inUse;
     this.cluster = cluster;
     this.silenceNanos = silence.toNanos();
     this.credentials = credentials;
-    this.knowledge = knowledge;
-    this.itinerary = itinerary;
+    this.cache = cache;
+    this.rotation = rotation;
     this.thread = thread;
   }
 
   void start() {
-    thread.execute(guarded(this::hop));
+    thread.execute(guarded(this::connectToNext));
     long period = Math.max(1, silenceNanos / 4);
     var unused =
         thread.scheduleWithFixedDelay(guarded(this::check), period, period, TimeUnit.NANOSECONDS);
@@ -85,10 +85,10 @@ final class TopologyFollower implements TopologySubscription.Owner {
     return trouble;
   }
 
-  private void hop() {
+  private void connectToNext() {
     WatchTopologyRequest.Builder request = WatchTopologyRequest.newBuilder();
     cluster.ifPresent(request::setCluster);
-    knowledge
+    cache
         .all()
         .forEach(known ->
             request.addSeen(
@@ -97,11 +97,11 @@ final class TopologyFollower implements TopologySubscription.Owner {
                     .setEpoch(known.epoch())
                     .setRevision(known.revision())));
     heardAtNanos = System.nanoTime();
-    vouchedAtNanos = heardAtNanos;
-    vouching = false;
-    String next = itinerary.next();
+    confirmedAtNanos = heardAtNanos;
+    managerIsCurrent = false;
+    String next = rotation.next();
     if (inUse.contains(next)) {
-      next = itinerary.next();
+      next = rotation.next();
     }
     inUse.add(next);
     received.clear();
@@ -111,7 +111,7 @@ final class TopologyFollower implements TopologySubscription.Owner {
   }
 
   @Override
-  public void told(TopologySubscription from, WatchTopologyResponse response) {
+  public void onResponse(TopologySubscription from, WatchTopologyResponse response) {
     if (from != stream) {
       return;
     }
@@ -121,16 +121,16 @@ final class TopologyFollower implements TopologySubscription.Owner {
         Topology topology = TopologyMessageReader.read(response.getTopology());
         received.put(topology.cluster(), topology);
         passOn(from, topology);
-        if (vouching) {
-          vouch(from);
+        if (managerIsCurrent) {
+          confirmCurrent(from);
         }
       }
       case HEARTBEAT -> {
-        vouching = vouches(response.getHeartbeat());
-        if (vouching) {
+        managerIsCurrent = isCurrent(response.getHeartbeat());
+        if (managerIsCurrent) {
           received.values().forEach(topology -> passOn(from, topology));
-          itinerary.learn(response.getHeartbeat().getManagersList());
-          vouch(from);
+          rotation.learn(response.getHeartbeat().getManagersList());
+          confirmCurrent(from);
         } else {
           manager = Optional.empty();
         }
@@ -147,23 +147,23 @@ final class TopologyFollower implements TopologySubscription.Owner {
   }
 
   /** Each manager observes the standbys by itself. Only the oldest subscription's view counts. */
-  private void passOn(TopologySubscription from, Topology told) {
+  private void passOn(TopologySubscription from, Topology update) {
     boolean isNewer =
-        knowledge.of(told.cluster()).map(known -> known.topology().isOlderThan(told)).orElse(true);
+        cache.of(update.cluster()).map(known -> known.topology().isOlderThan(update)).orElse(true);
     if (isNewer || inUse.get(0).equals(from.manager())) {
-      knowledge.learn(told);
+      cache.learn(update);
     }
   }
 
-  private boolean vouches(TopologyHeartbeat heartbeat) {
-    return heartbeat.getHasLeader() && heartbeat.getRevision() >= knowledge.revision();
+  private boolean isCurrent(TopologyHeartbeat heartbeat) {
+    return heartbeat.getHasLeader() && heartbeat.getRevision() >= cache.revision();
   }
 
-  private void vouch(TopologySubscription by) {
-    vouchedAtNanos = heardAtNanos;
+  private void confirmCurrent(TopologySubscription by) {
+    confirmedAtNanos = heardAtNanos;
     manager = Optional.of(by.manager());
-    itinerary.arrived();
-    knowledge.vouch();
+    rotation.arrived();
+    cache.confirmCurrent();
   }
 
   private void check() {
@@ -174,7 +174,7 @@ final class TopologyFollower implements TopologySubscription.Owner {
     long now = System.nanoTime();
     if (now - heardAtNanos > silenceNanos) {
       leave(present, "silent");
-    } else if (now - vouchedAtNanos > 2 * silenceNanos && itinerary.hasOthers()) {
+    } else if (now - confirmedAtNanos > 2 * silenceNanos && rotation.hasOthers()) {
       leave(present, "without a leader, or behind");
     }
   }
@@ -186,7 +186,8 @@ final class TopologyFollower implements TopologySubscription.Owner {
     present.end();
     inUse.remove(present.manager());
     var unused =
-        thread.schedule(guarded(this::hop), itinerary.pause().toMillis(), TimeUnit.MILLISECONDS);
+        thread.schedule(
+            guarded(this::connectToNext), rotation.pause().toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /**
@@ -197,7 +198,7 @@ final class TopologyFollower implements TopologySubscription.Owner {
       try {
         task.run();
       } catch (RuntimeException bug) {
-        knowledge.close("a bug ended the client: " + bug);
+        cache.close("a bug ended the client: " + bug);
         stop();
         throw bug;
       }

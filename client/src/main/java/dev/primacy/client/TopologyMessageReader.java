@@ -9,23 +9,23 @@ final class TopologyMessageReader {
 
   private TopologyMessageReader() {}
 
-  static Topology read(dev.primacy.api.v1.Topology told) {
+  static Topology read(dev.primacy.api.v1.Topology message) {
     return new Topology(
-        told.getCluster(),
-        told.getEpoch(),
-        told.getBegunEpoch(),
-        told.getRevision(),
-        phase(told.getPhase()),
-        told.hasPrimary() ? Optional.of(primary(told)) : Optional.empty(),
-        told.getNodesList().stream().map(TopologyMessageReader::node).toList());
+        message.getCluster(),
+        message.getEpoch(),
+        message.getBegunEpoch(),
+        message.getRevision(),
+        phase(message.getPhase()),
+        message.hasPrimary() ? Optional.of(primary(message)) : Optional.empty(),
+        message.getNodesList().stream().map(TopologyMessageReader::node).toList());
   }
 
-  private static Topology.Primary primary(dev.primacy.api.v1.Topology told) {
+  private static Topology.Primary primary(dev.primacy.api.v1.Topology message) {
     return new Topology.Primary(
-        told.getPrimary().getNode(),
-        told.getPrimary().getAddress(),
-        told.getPrimary().getCertain(),
-        told.getPrimary().getTimelineEndsList().stream()
+        message.getPrimary().getNode(),
+        message.getPrimary().getAddress(),
+        message.getPrimary().getCertain(),
+        message.getPrimary().getTimelineEndsList().stream()
             .map(end -> new Topology.TimelineEnd(end.getTimeline(), end.getLsn()))
             .toList());
   }

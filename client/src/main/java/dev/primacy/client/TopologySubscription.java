@@ -22,7 +22,7 @@ final class TopologySubscription {
    * none.
    */
   interface Owner {
-    void told(TopologySubscription stream, WatchTopologyResponse response);
+    void onResponse(TopologySubscription stream, WatchTopologyResponse response);
 
     void ended(TopologySubscription stream, String why);
   }
@@ -82,8 +82,8 @@ final class TopologySubscription {
 
     @Override
     public void onNext(WatchTopologyResponse response) {
-      hand(() -> {
-        owner.told(TopologySubscription.this, response);
+      dispatch(() -> {
+        owner.onResponse(TopologySubscription.this, response);
         if (call != null) {
           call.request(1);
         }
@@ -92,15 +92,15 @@ final class TopologySubscription {
 
     @Override
     public void onError(Throwable failure) {
-      hand(() -> owner.ended(TopologySubscription.this, String.valueOf(failure.getMessage())));
+      dispatch(() -> owner.ended(TopologySubscription.this, String.valueOf(failure.getMessage())));
     }
 
     @Override
     public void onCompleted() {
-      hand(() -> owner.ended(TopologySubscription.this, "the manager hung up"));
+      dispatch(() -> owner.ended(TopologySubscription.this, "the manager hung up"));
     }
 
-    private void hand(Runnable task) {
+    private void dispatch(Runnable task) {
       thread.execute(task);
     }
   }

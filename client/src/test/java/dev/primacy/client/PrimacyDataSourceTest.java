@@ -86,8 +86,11 @@ class PrimacyDataSourceTest {
   }
 
   private static WatchTopologyResponse primaryAt(long epoch, ServerSocket server) {
-    WatchTopologyResponse.Builder told = ScriptedPeer.topology(epoch, epoch, "n1").toBuilder();
-    told.getTopologyBuilder().getPrimaryBuilder().setAddress("127.0.0.1:" + server.getLocalPort());
-    return told.build();
+    WatchTopologyResponse.Builder response = ScriptedPeer.topology(epoch, epoch, "n1").toBuilder();
+    response
+        .getTopologyBuilder()
+        .getPrimaryBuilder()
+        .setAddress("127.0.0.1:" + server.getLocalPort());
+    return response.build();
   }
 }

@@ -67,15 +67,15 @@ class TopologyClientTest {
     ScriptedPeer m1 = manager().greetsWith(topology(3, 40, "n1"), heartbeat(41, true));
     TopologyClient client = client(m1);
 
-    Topology told = reached(client, 3);
+    Topology received = reached(client, 3);
 
-    assertThat(told.revision()).isEqualTo(40);
-    assertThat(told.phase()).isEqualTo(Topology.Phase.STEADY);
-    assertThat(told.primary())
+    assertThat(received.revision()).isEqualTo(40);
+    assertThat(received.phase()).isEqualTo(Topology.Phase.STEADY);
+    assertThat(received.primary())
         .contains(new Topology.Primary("n1", "n1.example:5432", true, List.of()));
-    assertThat(told.readableStandbys()).extracting(Topology.Node::name).containsExactly("n2");
-    assertThat(told.nodes().get(0).lagBytes()).isEmpty();
-    assertThat(told.nodes().get(1).lagBytes()).hasValue(7);
+    assertThat(received.readableStandbys()).extracting(Topology.Node::name).containsExactly("n2");
+    assertThat(received.nodes().get(0).lagBytes()).isEmpty();
+    assertThat(received.nodes().get(1).lagBytes()).hasValue(7);
     assertThat(m1.requests().get(0).getCluster()).isEqualTo("orders");
     await().atMost(LONG).until(() -> client.manager().equals(Optional.of(m1.address())));
   }

@@ -1,7 +1,5 @@
 package dev.primacy.consensus;
 
-import dev.primacy.consensus.storage.TestGroup;
-import dev.primacy.consensus.ratis.RatisLog;
 import static dev.primacy.consensus.storage.TestGroup.answer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,6 +9,8 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.consensus.SubmissionResult.Applied;
 import dev.primacy.consensus.SubmissionResult.Proof;
 import dev.primacy.consensus.SubmissionResult.Unknown;
+import dev.primacy.consensus.ratis.RatisLog;
+import dev.primacy.consensus.storage.TestGroup;
 import dev.primacy.core.id.ManagerId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -192,7 +192,7 @@ final class FailuresIT {
   }
 
   @Test
-  void leavingInOrderIsNoFailure() throws IOException {
+  void aCleanShutdownIsNoFailure() throws IOException {
     try (TestGroup group = TestGroup.of(directory, 1).startAll()) {
       group.leader();
       TestGroup.Running left = group.get("m1");

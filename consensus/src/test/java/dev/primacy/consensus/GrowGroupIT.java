@@ -1,9 +1,9 @@
 package dev.primacy.consensus;
 
-import dev.primacy.consensus.storage.TestGroup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.consensus.LogStatus.Member;
+import dev.primacy.consensus.storage.TestGroup;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;

@@ -1,9 +1,9 @@
 package dev.primacy.consensus;
 
-import dev.primacy.consensus.storage.TestGroup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.consensus.storage.TestGroup;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -66,7 +66,7 @@ final class LeaderGoneIT {
   }
 
   @Test
-  void aBrokenConnectionDeposesNobodyWhoseDoorIsOpen() throws IOException {
+  void aBrokenConnectionReplacesNoLeaderWhosePortIsOpen() throws IOException {
     try (TestGroup group = TestGroup.of(directory, 3).startAll()) {
       String leader = group.leader();
 
@@ -77,7 +77,7 @@ final class LeaderGoneIT {
   }
 
   @Test
-  void oneMemberThatFindsTheDoorShutDeposesNobody() throws IOException {
+  void oneMemberThatFindsThePortClosedReplacesNoLeader() throws IOException {
     try (TestGroup group = TestGroup.of(directory, 3).startAll()) {
       String leader = group.leader();
       String follower = group.follower();
@@ -91,7 +91,7 @@ final class LeaderGoneIT {
 
   /** The counterpart: what the two above hold back does happen where a majority agrees. */
   @Test
-  void aLeaderWhoseDoorIsShutToAMajorityIsReplaced() throws IOException {
+  void aLeaderWhosePortIsClosedToAMajorityIsReplaced() throws IOException {
     try (TestGroup group = TestGroup.of(directory, 3).startAll()) {
       String leader = group.leader();
 

@@ -1,9 +1,9 @@
 package dev.primacy.consensus;
 
-import dev.primacy.consensus.ratis.MemberProcess;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.consensus.ratis.MemberProcess;
 import dev.primacy.core.TestPorts;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package dev.primacy.consensus;
 
-import dev.primacy.consensus.storage.TestGroup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.consensus.RaftSettings.Setting;
+import dev.primacy.consensus.storage.TestGroup;
 import dev.primacy.core.id.ManagerId;
 import java.io.IOException;
 import java.lang.reflect.Field;

@@ -1,10 +1,10 @@
 package dev.primacy.consensus;
 
-import dev.primacy.consensus.storage.TestGroup;
-import dev.primacy.consensus.storage.OpenSegment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.consensus.storage.OpenSegment;
+import dev.primacy.consensus.storage.TestGroup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

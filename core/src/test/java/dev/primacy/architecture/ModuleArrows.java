@@ -37,7 +37,6 @@ public final class ModuleArrows {
           module("api", "tls"),
           module("wire", "core", "api"),
           module("fencing", "core", "postgres", "monitor", "api", "wire"),
-          
           module("metrics"),
           module("client", "api", "tls"),
           module(
@@ -47,7 +46,6 @@ public final class ModuleArrows {
               "postgres",
               "monitor",
               "fencing",
-              
               "api",
               "wire",
               "metrics",
@@ -73,7 +71,6 @@ public final class ModuleArrows {
               "postgres",
               "monitor",
               "fencing",
-              
               "api",
               "wire",
               "metrics",
@@ -99,7 +96,9 @@ public final class ModuleArrows {
                   "postgres",
                   "monitor",
                   "fencing",
-                  "agent", "client", "localcluster",
+                  "agent",
+                  "client",
+                  "localcluster",
                   "chaos")),
           new Library(
               "gRPC",
@@ -124,7 +123,6 @@ public final class ModuleArrows {
                   "raft",
                   "postgres",
                   "monitor",
-                  
                   "api",
                   "wire",
                   "fencing",

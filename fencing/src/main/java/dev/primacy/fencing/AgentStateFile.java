@@ -73,7 +73,7 @@ public final class AgentStateFile implements AutoCloseable {
   }
 
   /**
-   * Reads the saved state; {@link AgentMemory#NEWBORN} if both copies are missing or damaged.
+   * Reads the saved state; {@link AgentMemory#UNENROLLED} if both copies are missing or damaged.
    *
    * @throws IOException also if the file belongs to another agent, or a newer version wrote it
    */
@@ -84,7 +84,7 @@ public final class AgentStateFile implements AutoCloseable {
     saves = Math.max(first, second);
     durable = first >= second ? 0 : 1;
     if (saves == 0) {
-      return AgentMemory.NEWBORN;
+      return AgentMemory.UNENROLLED;
     }
     String newest = known.get(durable);
     AgentMemory memory = AgentStateText.read(newest, cluster, node);

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class LeaseWatchdog implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(LeaseWatchdog.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(LeaseWatchdog.class);
 
   private static final long AGAIN_MILLIS = 500;
 
@@ -62,7 +62,7 @@ public final class LeaseWatchdog implements AutoCloseable {
       file.save(lease);
     } catch (IOException e) {
       // The next agent would find an older lease and stop the server too early, which is safe.
-      LOG.warn(
+      LOGGER.warn(
           "cannot save the lease; an agent that restarts may stop PostgreSQL too early: {}",
           e.getMessage());
     }
@@ -76,13 +76,13 @@ public final class LeaseWatchdog implements AutoCloseable {
     if (kept.filter(lease -> lease.isOver(now())).isEmpty()) {
       return;
     }
-    LOG.error(
+    LOGGER.error(
         "no manager renewed the lease in time, so PostgreSQL is stopped and writes fail; a primary"
             + " is chosen again when a majority of the managers answers");
     try {
       quit.run();
     } catch (RuntimeException e) {
-      LOG.error("cannot stop PostgreSQL after the end of its lease; trying again", e);
+      LOGGER.error("cannot stop PostgreSQL after the end of its lease; trying again", e);
     }
     var _ = clock.schedule(this::endIfOver, AGAIN_MILLIS, TimeUnit.MILLISECONDS);
   }

@@ -5,22 +5,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.UnknownFieldSet;
 import dev.primacy.api.v1.AgentState;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Lineage;
-import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.wal.MaxWalEndToFollow;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.id.RecoveryGeneration;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
-import dev.primacy.core.wal.Timeline;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.order.RecordCopy;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.MaxWalEndToFollow;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.wire.AgentMemoryMapper;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -58,7 +58,7 @@ class AgentStateFileTest {
         new Goal.Bootstrap(1),
         new Goal.BePrimary(
             new Epoch(6),
-            Reign.Origin.PROMOTED,
+            PrimaryEpoch.Origin.PROMOTED,
             new Timeline(6, 4007),
             from,
             41,
@@ -68,7 +68,7 @@ class AgentStateFileTest {
             Optional.of(Duration.ofSeconds(30))),
         new Goal.BePrimary(
             new Epoch(6),
-            Reign.Origin.REINSTATED,
+            PrimaryEpoch.Origin.REINSTATED,
             new Timeline(5, 4008),
             from,
             41,
@@ -80,12 +80,12 @@ class AgentStateFileTest {
         new Goal.BeStandby(
             "[::1]:5432", grant, new MaxWalEndToFollow(Lineage.FIRST, Optional.empty())),
         new Goal.Detached(),
-        new Goal.Pledged(),
+        new Goal.PromiseOnly(),
         new Goal.Stopped(),
         new Goal.PrepareSwitchover(
             new Goal.BePrimary(
                 new Epoch(6),
-                Reign.Origin.PROMOTED,
+                PrimaryEpoch.Origin.PROMOTED,
                 new Timeline(6, 4009),
                 from,
                 41,
@@ -170,9 +170,9 @@ class AgentStateFileTest {
   }
 
   @Test
-  void isNewbornWhereNothingWasPromised() throws IOException {
+  void isNotEnrolledIfNothingWasPromised() throws IOException {
     try (AgentStateFile file = AgentStateFile.open(directory, ORDERS, N1)) {
-      assertThat(file.load()).isEqualTo(AgentMemory.NEWBORN);
+      assertThat(file.load()).isEqualTo(AgentMemory.UNENROLLED);
     }
   }
 
@@ -192,12 +192,12 @@ class AgentStateFileTest {
         assertThat(file.load()).as("byte %d flipped in one copy", at).isEqualTo(memory);
         Files.write(first, bad);
         Files.write(second, bad);
-        assertThat(file.load()).as("byte %d flipped", at).isEqualTo(AgentMemory.NEWBORN);
+        assertThat(file.load()).as("byte %d flipped", at).isEqualTo(AgentMemory.UNENROLLED);
       }
       for (int length = 0; length < good.length; length++) {
         Files.write(first, Arrays.copyOf(good, length));
         Files.write(second, Arrays.copyOf(good, length));
-        assertThat(file.load()).as("cut after %d bytes", length).isEqualTo(AgentMemory.NEWBORN);
+        assertThat(file.load()).as("cut after %d bytes", length).isEqualTo(AgentMemory.UNENROLLED);
       }
     }
   }
@@ -207,7 +207,7 @@ class AgentStateFileTest {
   void aSaveThatWasInterruptedLeavesTheStateBefore() throws IOException {
     for (String torn : List.of("promise.1", "promise.2")) {
       try (AgentStateFile file = AgentStateFile.open(directory, ORDERS, N1)) {
-        AgentMemory later = memory(file.load().forgotten() + 1);
+        AgentMemory later = memory(file.load().highestVoidGrant() + 1);
         file.save(later);
         String text = Files.readString(directory.resolve(torn));
         Files.writeString(directory.resolve(torn), "x".repeat(100) + text.substring(100));
@@ -242,9 +242,9 @@ class AgentStateFileTest {
   @Test
   void neverReplacesPromisesThatItDoesNotKnow() throws IOException {
     try (AgentStateFile file = AgentStateFile.open(directory, ORDERS, N1)) {
-      assertThat(file.load()).isEqualTo(AgentMemory.NEWBORN);
+      assertThat(file.load()).isEqualTo(AgentMemory.UNENROLLED);
       Files.writeString(directory.resolve("promise.1"), "of a volume that is mounted late");
-      assertThatThrownBy(() -> file.save(AgentMemory.NEWBORN))
+      assertThatThrownBy(() -> file.save(AgentMemory.UNENROLLED))
           .hasMessageContaining("start the agent");
       assertThat(directory.resolve("promise.1")).hasContent("of a volume that is mounted late");
     }
@@ -265,7 +265,7 @@ class AgentStateFileTest {
     try (AgentStateFile file = AgentStateFile.open(directory, ORDERS, N1)) {
       assertThatThrownBy(() -> AgentStateFile.open(directory, ORDERS, N1))
           .hasMessageContaining("in use by another agent");
-      assertThat(file.load()).isEqualTo(AgentMemory.NEWBORN);
+      assertThat(file.load()).isEqualTo(AgentMemory.UNENROLLED);
     }
   }
 
@@ -288,13 +288,13 @@ class AgentStateFileTest {
     return memory(9);
   }
 
-  private static AgentMemory memory(long forgotten) {
+  private static AgentMemory memory(long highestVoidGrant) {
     return new AgentMemory(
         true,
         new OrderStamp(new Epoch(2), 3, 42),
         new Goal.Detached(),
         7,
-        forgotten,
+        highestVoidGrant,
         11,
         Epoch.NONE,
         17,

@@ -50,7 +50,7 @@ final class LeaseWatchdogTest {
 
   /** One attempt may fail, for example because postmaster.pid is unreadable for a moment. */
   @Test
-  void triesAgainWhereTheServerCannotBeToldToEnd() {
+  void triesAgainIfTheServerCannotBeSignalled() {
     AtomicInteger attempts = new AtomicInteger();
     try (LeaseWatchdog stubborn =
         new LeaseWatchdog(

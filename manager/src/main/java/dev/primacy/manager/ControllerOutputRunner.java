@@ -1,22 +1,22 @@
 package dev.primacy.manager;
 
-import dev.primacy.manager.control.RecordCopies;
-import dev.primacy.manager.control.ControlLoop;
-import dev.primacy.manager.agents.AgentStreams;
-import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.api.v1.ShareProbesRequest;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.consensus.SubmissionResult;
-import dev.primacy.core.id.Address;
 import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.Entry;
-import dev.primacy.core.id.ManagerId;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.control.ControllerOutput;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.observation.VerdictWithEvidence;
+import dev.primacy.manager.agents.AgentStreams;
+import dev.primacy.manager.control.ControlLoop;
+import dev.primacy.manager.control.RecordCopies;
+import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.monitor.Prober;
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ControllerOutputRunner implements ControlLoop.Effects {
 
-  private static final Logger LOG = LoggerFactory.getLogger(ControllerOutputRunner.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(ControllerOutputRunner.class);
 
   private final ManagerId self;
   private final ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> log;
@@ -76,7 +76,7 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
       case ControllerOutput.Ask(var standby, var node) ->
           address(cluster, node).ifPresent(a -> agents.ask(cluster, standby, node, a));
       case ControllerOutput.Waiting(var reason) ->
-          LOG.info("cluster={} waiting={}", cluster, reason);
+          LOGGER.info("cluster={} waiting={}", cluster, reason);
       case ControllerOutput.Judged(var node, var judgement) -> judged(cluster, node, judgement);
     }
   }
@@ -87,7 +87,7 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
         .ifPresent(state ->
             state.nodes().ids().forEach(id -> address(cluster, id).ifPresent(prober::expect)));
     metrics.count(ManagerMetric.VERDICTS, cluster.name(), ApiEnums.label(judgement.verdict()));
-    LOG.info(
+    LOGGER.info(
         "cluster={} node={} verdict={} evidence={}",
         cluster,
         node,
@@ -96,7 +96,7 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
   }
 
   private void propose(ClusterId cluster, ControllerOutput.Propose propose) {
-    LOG.info("cluster={} propose={} basis={}", cluster, propose.command(), propose.basis());
+    LOGGER.info("cluster={} propose={} basis={}", cluster, propose.command(), propose.basis());
     Entry entry =
         new Entry(
             new Entry.Change.InCluster(cluster, propose.basis(), propose.command()),
@@ -105,7 +105,7 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
         log.submit(entry, propose.term())
             .whenComplete((answer, _) -> {
               if (!(answer instanceof SubmissionResult.Applied)) {
-                LOG.warn(
+                LOGGER.warn(
                     "cluster={} a decision was not committed, or its result is"
                         + " unknown; the leader decides again: {}",
                     cluster,

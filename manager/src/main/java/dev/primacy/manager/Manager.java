@@ -1,37 +1,37 @@
 package dev.primacy.manager;
 
-import dev.primacy.manager.topology.TopologyPublisher;
-import dev.primacy.manager.control.ControlLoop;
-import dev.primacy.manager.operator.RequestRoutes;
-import dev.primacy.manager.rpc.PortOpener;
-import dev.primacy.manager.control.HighWaterMarkFile;
-import dev.primacy.manager.control.ReplicatedClusters;
-import dev.primacy.manager.rpc.RequestRouter;
-import dev.primacy.manager.peers.JoinedGroup;
-import dev.primacy.manager.agents.AgentStreams;
-import dev.primacy.manager.group.GroupJoiner;
-import dev.primacy.manager.rpc.AuditQueue;
-import dev.primacy.manager.group.PeerService;
-import dev.primacy.manager.operator.StatusQueries;
-import dev.primacy.manager.peers.PeerManagers;
-import dev.primacy.manager.rpc.ApiPort;
-import dev.primacy.manager.metrics.ManagerGauges;
-import dev.primacy.manager.metrics.InstrumentedReplicatedLog;
-import dev.primacy.manager.group.LeaveGroupHandler;
-import dev.primacy.manager.control.LeadershipMover;
-import dev.primacy.manager.metrics.OperationCounts;
-import dev.primacy.manager.agents.PoolerStreams;
-import dev.primacy.manager.group.MembershipWatch;
-import dev.primacy.manager.config.ManagerSettings;
 import com.sun.net.httpserver.HttpServer;
 import dev.primacy.api.v1.AuditServiceGrpc;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.control.ControllerInput;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.manager.agents.AgentStreams;
+import dev.primacy.manager.agents.PoolerStreams;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.control.ControlLoop;
+import dev.primacy.manager.control.HighWaterMarkFile;
+import dev.primacy.manager.control.LeadershipMover;
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.group.GroupJoiner;
+import dev.primacy.manager.group.LeaveGroupHandler;
+import dev.primacy.manager.group.MembershipWatch;
+import dev.primacy.manager.group.PeerService;
+import dev.primacy.manager.metrics.InstrumentedReplicatedLog;
+import dev.primacy.manager.metrics.ManagerGauges;
+import dev.primacy.manager.metrics.OperationCounts;
+import dev.primacy.manager.operator.RequestRoutes;
+import dev.primacy.manager.operator.StatusQueries;
+import dev.primacy.manager.peers.JoinedGroup;
+import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.manager.rpc.ApiPort;
+import dev.primacy.manager.rpc.AuditQueue;
+import dev.primacy.manager.rpc.PortOpener;
+import dev.primacy.manager.rpc.RequestRouter;
+import dev.primacy.manager.topology.TopologyPublisher;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
@@ -77,7 +77,7 @@ public final class Manager implements AutoCloseable {
       ManagerSettings settings,
       PeerManagers peers,
       JoinedGroup member,
-      Runnable onTurn,
+      Runnable onIteration,
       Function<StatusResponse, List<String>> problems)
       throws IOException {
     this.peers = peers;
@@ -89,7 +89,7 @@ public final class Manager implements AutoCloseable {
         new TopologyPublisher(
             settings.id(),
             log::status,
-            TopologyPublisher.MOST_SUBSCRIBERS,
+            TopologyPublisher.MAX_SUBSCRIBERS,
             ApiPort::awaitNetworkThreads);
     AgentStreams agents =
         new AgentStreams(settings.id(), log::state, this::post, log::status, metrics);
@@ -105,7 +105,7 @@ public final class Manager implements AutoCloseable {
             snapshot -> published(snapshot, operations),
             topology::withdraw,
             this::fail,
-            onTurn);
+            onIteration);
     poolers = new PoolerStreams(loop::snapshots, log::status, this::post);
     ReplicatedClusters clusters = new ReplicatedClusters(log, loop::snapshots, peers::ping);
     StatusQueries questions = new StatusQueries(settings, log, clusters, peers, agents, poolers);
@@ -124,8 +124,8 @@ public final class Manager implements AutoCloseable {
     metrics.gauges(
         new ManagerGauges(log::status, loop::snapshots, agents::details, Manager::now)
             .andThen(page -> page.set(ManagerMetric.SUBSCRIBERS, topology.subscribers()))
-            .andThen(poolers::tellGauges)
-            .andThen(page -> tellCertificate(page, settings)));
+            .andThen(poolers::addGauges)
+            .andThen(page -> addCertificateGauge(page, settings)));
     http = ManagerPages.serve(settings.self().http(), settings.tls(), log::status, metrics);
     http.createContext("/", new StatusPage(questions, problems));
     placement = new LeadershipMover(settings.id(), log, loop::snapshots, Manager::now);
@@ -135,21 +135,27 @@ public final class Manager implements AutoCloseable {
 
   /**
    * Starts the manager. Returns once it takes part in a group: as the member that it was, as a
-   * founder, or as a replacement that an operator ordered.
+   * founder, or as a replacement that an operator requested.
    *
-   * @param onTurn called several times a second while the manager serves, even if it only waits for
-   *     a group
+   * @param onIteration called several times a second while the manager serves, even if it only
+   *     waits for a group
    * @param problems says in words what is wrong, for the status page
    * @throws IOException if a port or the directory cannot be used, with the reason and the fix
    */
   public static Manager start(
-      ManagerSettings settings, Runnable onTurn, Function<StatusResponse, List<String>> problems)
+      ManagerSettings settings,
+      Runnable onIteration,
+      Function<StatusResponse, List<String>> problems)
       throws IOException {
     PeerManagers peers = new PeerManagers(settings);
     try {
       Manager manager =
           new Manager(
-              settings, peers, GroupJoiner.await(settings, peers, onTurn), onTurn, problems);
+              settings,
+              peers,
+              GroupJoiner.await(settings, peers, onIteration),
+              onIteration,
+              problems);
       manager.run();
       return manager;
     } catch (IOException | RuntimeException e) {
@@ -177,7 +183,7 @@ public final class Manager implements AutoCloseable {
     membership.start();
   }
 
-  private static void tellCertificate(GaugeReadings page, ManagerSettings settings) {
+  private static void addCertificateGauge(GaugeReadings page, ManagerSettings settings) {
     settings
         .tls()
         .ifPresent(own -> page.set(ManagerMetric.CERTIFICATE, own.remaining().toSeconds()));
@@ -190,7 +196,7 @@ public final class Manager implements AutoCloseable {
   private void published(ControlLoop.Snapshot snapshot, OperationCounts operations) {
     poolers.published(snapshot);
     topology.published(snapshot);
-    operations.look(snapshot.view().state());
+    operations.update(snapshot.view().state());
   }
 
   private void post(ClusterId cluster, ControllerInput input) {

@@ -1,6 +1,5 @@
 package dev.primacy.manager;
 
-import dev.primacy.manager.rpc.PortOpener;
 import com.google.gson.FormattingStyle;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
@@ -10,6 +9,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.manager.rpc.PortOpener;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.MetricsPage;
 import dev.primacy.tls.HttpPort;
@@ -28,8 +28,8 @@ import java.util.function.Supplier;
  */
 final class ManagerPages {
 
-  private static final int WELL = 200;
-  private static final int UNWELL = 503;
+  private static final int HEALTHY = 200;
+  private static final int UNHEALTHY = 503;
   private static final Gson GSON =
       new GsonBuilder()
           .serializeNulls()
@@ -54,13 +54,13 @@ final class ManagerPages {
   }
 
   private static void answer(HttpExchange exchange, LogStatus log) throws IOException {
-    boolean well = log.alive() && log.leader().isPresent();
+    boolean healthy = log.alive() && log.leader().isPresent();
     JsonObject health = new JsonObject();
     health.addProperty("role", log.role().name().toLowerCase(Locale.ROOT));
     health.addProperty("leader", log.leader().map(ManagerId::name).orElse(null));
     byte[] body = (GSON.toJson(health) + "\n").getBytes(StandardCharsets.UTF_8);
     exchange.getResponseHeaders().set("Content-Type", "application/json");
-    exchange.sendResponseHeaders(well ? WELL : UNWELL, body.length);
+    exchange.sendResponseHeaders(healthy ? HEALTHY : UNHEALTHY, body.length);
     try (var out = exchange.getResponseBody()) {
       out.write(body);
     }

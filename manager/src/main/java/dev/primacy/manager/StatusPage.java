@@ -1,6 +1,5 @@
 package dev.primacy.manager;
 
-import dev.primacy.manager.operator.StatusQueries;
 import com.google.gson.Gson;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
@@ -11,6 +10,7 @@ import com.sun.net.httpserver.HttpHandler;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.core.id.ClusterId;
+import dev.primacy.manager.operator.StatusQueries;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

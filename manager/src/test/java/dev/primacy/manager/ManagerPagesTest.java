@@ -1,15 +1,15 @@
 package dev.primacy.manager;
 
-import dev.primacy.manager.control.FakeLog;
-import dev.primacy.manager.metrics.ManagerGauges;
-import dev.primacy.manager.metrics.InstrumentedReplicatedLog;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.primacy.core.id.Address;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.Entry;
+import dev.primacy.core.id.Address;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.manager.control.FakeLog;
+import dev.primacy.manager.metrics.InstrumentedReplicatedLog;
+import dev.primacy.manager.metrics.ManagerGauges;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
 import java.net.URI;

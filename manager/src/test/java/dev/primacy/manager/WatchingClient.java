@@ -87,15 +87,15 @@ public final class WatchingClient implements AutoCloseable {
     return heartbeats;
   }
 
-  /** Waits until the last received address of node b is {@code wished}. */
-  public synchronized void awaitAddress(String wished) throws InterruptedException {
+  /** Waits until the last received address of node b is {@code expected}. */
+  public synchronized void awaitAddress(String expected) throws InterruptedException {
     long deadline = System.nanoTime() + SOON_NANOS;
-    while (!address.equals(wished)) {
+    while (!address.equals(expected)) {
       long left = (deadline - System.nanoTime()) / 1_000_000;
       if (left <= 0) {
         throw new AssertionError(
             "was told %d times, last of %.20s, not of %s"
-                .formatted(received.size(), address, wished));
+                .formatted(received.size(), address, expected));
       }
       wait(left);
     }

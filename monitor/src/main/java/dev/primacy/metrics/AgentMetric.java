@@ -126,7 +126,7 @@ public enum AgentMetric implements Metric {
   }
 
   @Override
-  public Exporter teller() {
+  public Exporter exporter() {
     return Exporter.AGENT;
   }
 

@@ -305,15 +305,15 @@ public enum ManagerMetric implements Metric {
 
   private final String series;
   private final Kind kind;
-  private final Exporter teller;
+  private final Exporter exporter;
   private final String meaning;
   // The label names, separated by spaces.
   private final String labels;
 
-  ManagerMetric(String series, Kind kind, Exporter teller, String meaning, String... labels) {
+  ManagerMetric(String series, Kind kind, Exporter exporter, String meaning, String... labels) {
     this.series = series;
     this.kind = kind;
-    this.teller = teller;
+    this.exporter = exporter;
     this.meaning = meaning;
     this.labels = String.join(" ", labels);
   }
@@ -329,8 +329,8 @@ public enum ManagerMetric implements Metric {
   }
 
   @Override
-  public Exporter teller() {
-    return teller;
+  public Exporter exporter() {
+    return exporter;
   }
 
   @Override

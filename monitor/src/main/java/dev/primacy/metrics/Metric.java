@@ -20,7 +20,7 @@ public sealed interface Metric permits ManagerMetric, AgentMetric {
   String meaning();
 
   /** Which processes export the metric. */
-  Exporter teller();
+  Exporter exporter();
 
   /** The type of a metric, and the range of a histogram's buckets. */
   enum Kind {

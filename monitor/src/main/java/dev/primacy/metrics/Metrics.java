@@ -55,8 +55,8 @@ public final class Metrics {
    * Sets the source of the gauges. It is called for each request of the page, on the request's
    * thread.
    */
-  public void gauges(Consumer<GaugeReadings> teller) {
-    source = teller;
+  public void gauges(Consumer<GaugeReadings> gaugeSource) {
+    source = gaugeSource;
   }
 
   public void count(Metric metric, String... labels) {

@@ -61,9 +61,9 @@ public final class AcknowledgedCommitProbe implements AutoCloseable {
     try {
       SuperuserSession open = session;
       if (open == null) {
-        open = SuperuserSession.open(config, config.times().look());
+        open = SuperuserSession.open(config, config.times().observation());
         session = open;
-        open.answerAnyTime();
+        open.disableTimeout();
       }
       long begun = System.nanoTime();
       try (Statement statement = open.connection().createStatement()) {

@@ -20,7 +20,7 @@ public final class ActivityInspector {
   /** The age from which a transaction counts as long. */
   public static final Duration LONG_TRANSACTION = Duration.ofMinutes(1);
 
-  private static final Duration ANSWER = Duration.ofSeconds(1);
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(1);
   // Leaves time for the answer to reach the manager that waits for it.
   private static final Duration INVENTORY_WAIT = Duration.ofMillis(800);
   private static final int FIRST_WITH_DATABASE_COLLATIONS = 150000;
@@ -54,7 +54,7 @@ public final class ActivityInspector {
       """;
 
   private final LocalServerSettings config;
-  private final Duration longAs;
+  private final Duration longThreshold;
   private final RecentInventory inventory;
 
   public ActivityInspector(LocalServerSettings config) {
@@ -62,11 +62,11 @@ public final class ActivityInspector {
   }
 
   /**
-   * @param longAs age from which a transaction counts as long
+   * @param longThreshold age from which a transaction counts as long
    */
-  public ActivityInspector(LocalServerSettings config, Duration longAs) {
+  public ActivityInspector(LocalServerSettings config, Duration longThreshold) {
     this.config = config;
-    this.longAs = longAs;
+    this.longThreshold = longThreshold;
     this.inventory = new RecentInventory(() -> InventoryScan.of(config));
   }
 
@@ -79,8 +79,8 @@ public final class ActivityInspector {
 
   public Result inspect() {
     Deadline due = Deadline.in(INVENTORY_WAIT);
-    try (SuperuserSession session = SuperuserSession.open(config, ANSWER)) {
-      session.execute("set statement_timeout = " + ANSWER.toMillis());
+    try (SuperuserSession session = SuperuserSession.open(config, QUERY_TIMEOUT)) {
+      session.execute("set statement_timeout = " + QUERY_TIMEOUT.toMillis());
       return new Result.Found(inspect(session).setInventory(inventory.by(due)).build());
     } catch (SQLException e) {
       return new Result.Failed(String.valueOf(e.getMessage()));
@@ -92,7 +92,8 @@ public final class ActivityInspector {
   private ServerActivity.Builder inspect(SuperuserSession session) throws SQLException {
     Counted found =
         session.one(
-            COUNTS.replace("${LONG}", String.valueOf(longAs.toSeconds())), ActivityInspector::read);
+            COUNTS.replace("${LONG}", String.valueOf(longThreshold.toSeconds())),
+            ActivityInspector::read);
     if (found.version() >= FIRST_WITH_DATABASE_COLLATIONS) {
       session
           .query(COLLATIONS, row -> Map.entry(row.getString("datname"), row.getString("version")))

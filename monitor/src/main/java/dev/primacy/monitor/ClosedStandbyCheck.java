@@ -1,18 +1,18 @@
 package dev.primacy.monitor;
 
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.wal.Position;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.datadir.AutoConf;
-import dev.primacy.postgres.process.BackgroundTask;
-import dev.primacy.postgres.session.ConnInfo;
-import dev.primacy.postgres.datadir.IntactWal;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.datadir.IntactWal;
+import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.session.ConnInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -29,7 +29,7 @@ import java.util.Optional;
  */
 final class ClosedStandbyCheck {
 
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration STALL_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration BEFORE_NEXT = Duration.ofMinutes(1);
   private static final Duration LIMIT = Duration.ofMinutes(10);
 
@@ -39,15 +39,15 @@ final class ClosedStandbyCheck {
   private static final Upstream UNKNOWN = new Upstream("", "");
 
   private final LocalInstance instance;
-  private final IncarnationObservations notes;
+  private final IncarnationObservations observations;
   private final BackgroundTask examination = BackgroundTask.named("closed-standby");
-  private long life;
-  private long lockedLife;
+  private long incarnation;
+  private long lockedIncarnation;
   private String progress = "";
 
-  ClosedStandbyCheck(LocalInstance instance, IncarnationObservations notes) {
+  ClosedStandbyCheck(LocalInstance instance, IncarnationObservations observations) {
     this.instance = instance;
-    this.notes = notes;
+    this.observations = observations;
   }
 
   static final String EXPLANATION =
@@ -62,7 +62,7 @@ final class ClosedStandbyCheck {
   /** Returns empty unless the server is a standby whose sessions wait for a lock. */
   Optional<ObservedServer> findLocked(Postmaster running) throws IOException {
     boolean locked = instance.directory().runsAsStandby() && running.hasWaitingLocalSession();
-    notes.locked(locked);
+    observations.locked(locked);
     if (!locked) {
       return Optional.empty();
     }
@@ -70,11 +70,11 @@ final class ClosedStandbyCheck {
     if (upstream.isPresent()) {
       return Optional.of(new ObservedServer.Unresponsive(LOCKED, upstream));
     }
-    if (lockedLife != running.incarnation()) {
-      lockedLife = running.incarnation();
+    if (lockedIncarnation != running.incarnation()) {
+      lockedIncarnation = running.incarnation();
       examination.postpone(Duration.ZERO);
     }
-    Optional<Position> end = notes.closedEnd(running);
+    Optional<Position> end = observations.closedEnd(running);
     if (end.isEmpty()) {
       examination.start(BEFORE_NEXT, () -> examine(running.incarnation()));
       return Optional.of(new ObservedServer.Unresponsive(LOCKED));
@@ -87,13 +87,13 @@ final class ClosedStandbyCheck {
     if (!running.status().equals(CLOSED) || !instance.directory().startsAsStandby()) {
       return Optional.empty();
     }
-    Optional<Position> end = notes.closedEnd(running);
+    Optional<Position> end = observations.closedEnd(running);
     if (end.isEmpty()) {
       String now = running.recoveryProgress();
-      if (life != running.incarnation() || now.isEmpty() || !progress.equals(now)) {
-        life = running.incarnation();
+      if (incarnation != running.incarnation() || now.isEmpty() || !progress.equals(now)) {
+        incarnation = running.incarnation();
         progress = now;
-        examination.postpone(PATIENCE);
+        examination.postpone(STALL_TIMEOUT);
       }
       examination.start(BEFORE_NEXT, () -> examine(running.incarnation()));
     }
@@ -120,10 +120,10 @@ final class ClosedStandbyCheck {
         false);
   }
 
-  private void examine(long ofLife) {
+  private void examine(long forIncarnation) {
     try {
       IntactWal.end(instance.config(), Deadline.in(LIMIT))
-          .ifPresent(end -> notes.closedAt(ofLife, end));
+          .ifPresent(end -> observations.closedAt(forIncarnation, end));
     } catch (IOException e) {
       // The next attempt follows. Until then the server counts as one that does not answer.
     }

@@ -1,9 +1,9 @@
 package dev.primacy.monitor;
 
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.node.ObservedServer.Loaded;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
-import dev.primacy.core.node.ObservedServer.Loaded;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.ServerState;
@@ -37,27 +37,27 @@ public final class IncarnationObservations {
   private record Settled(Lsn end, Lsn received) {
 
     boolean isStill(ServerState state) {
-      return WalEnd.received(state).equals(received) && !state.replayed().isAfter(end);
+      return WalEndFinder.received(state).equals(received) && !state.replayed().isAfter(end);
     }
   }
 
-  private record Closed(long life, Position end) {}
+  private record Closed(long incarnation, Position end) {}
 
-  private long life;
+  private long incarnation;
   private boolean archiveUsed;
   private @Nullable Long heardAtNanos;
   private @Nullable Proven proven;
   private @Nullable Settled settled;
   private @Nullable Deadline grace;
   private Optional<Closed> closed = Optional.empty();
-  private long lockedLife;
+  private long lockedIncarnation;
 
   /** Forgets everything if {@code current} is a new incarnation. Returns whether it is. */
-  public boolean turnTo(long current) {
-    if (life == current) {
+  public boolean resetIfNew(long current) {
+    if (incarnation == current) {
       return false;
     }
-    life = current;
+    incarnation = current;
     heardAtNanos = null;
     proven = null;
     archiveUsed = false;
@@ -65,11 +65,11 @@ public final class IncarnationObservations {
     return true;
   }
 
-  public long life() {
-    return life;
+  public long incarnation() {
+    return incarnation;
   }
 
-  public void see(ServerState state) {
+  public void observe(ServerState state) {
     archiveUsed |= state.restores();
     if (state.receiver() || state.restores()) {
       forgetEnd();
@@ -95,7 +95,7 @@ public final class IncarnationObservations {
    * restart, or if an archive supplied WAL, all local WAL must be replayed first.
    */
   public Optional<Lsn> settledEnd(ServerState state) {
-    see(state);
+    observe(state);
     if (state.receiver() || state.restores()) {
       return Optional.empty();
     }
@@ -112,10 +112,10 @@ public final class IncarnationObservations {
     // After an archive was in use, one observation is not enough. The startup process may be parked
     // but not yet know that the archive is switched off.
     if (knowsWhatWasReceived(state)) {
-      settled = new Settled(WalEnd.received(state), WalEnd.received(state));
+      settled = new Settled(WalEndFinder.received(state), WalEndFinder.received(state));
     } else if (state.parkedAt().isPresent() && (!archiveUsed || isGraceOver())) {
       archiveUsed = false;
-      settled = new Settled(state.parkedAt().get(), WalEnd.received(state));
+      settled = new Settled(state.parkedAt().get(), WalEndFinder.received(state));
     }
   }
 
@@ -155,13 +155,13 @@ public final class IncarnationObservations {
   }
 
   /** Notes where the WAL of a server ends that accepts no sessions. May be called by any thread. */
-  synchronized void closedAt(long ofLife, Position end) {
-    closed = Optional.of(new Closed(ofLife, end));
+  synchronized void closedAt(long forIncarnation, Position end) {
+    closed = Optional.of(new Closed(forIncarnation, end));
   }
 
   /** Notes whether a lock keeps the agent out of a server that accepts connections. */
   synchronized void locked(boolean isLocked) {
-    lockedLife = isLocked ? life : 0;
+    lockedIncarnation = isLocked ? incarnation : 0;
   }
 
   /**
@@ -169,9 +169,9 @@ public final class IncarnationObservations {
    * since; otherwise empty.
    */
   public synchronized Optional<Position> closedEnd(Postmaster postmaster) {
-    return postmaster.acceptsSessions() && lockedLife != postmaster.incarnation()
+    return postmaster.acceptsSessions() && lockedIncarnation != postmaster.incarnation()
         ? Optional.empty()
-        : closed.filter(c -> c.life() == postmaster.incarnation()).map(Closed::end);
+        : closed.filter(c -> c.incarnation() == postmaster.incarnation()).map(Closed::end);
   }
 
   public void loaded(Proven rule) {

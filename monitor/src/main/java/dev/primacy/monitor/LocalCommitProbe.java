@@ -1,8 +1,8 @@
 package dev.primacy.monitor;
 
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -42,7 +42,7 @@ final class LocalCommitProbe implements AutoCloseable {
   private final BackgroundTask commits = BackgroundTask.named("commit-probe");
   private volatile @Nullable SuperuserSession session;
   private volatile @Nullable Long committingSince;
-  private long life;
+  private long incarnation;
   // Both are used only by the thread that commits.
   private long nextTransaction;
   private Deadline idleUntil = Deadline.in(Duration.ZERO);
@@ -60,14 +60,14 @@ final class LocalCommitProbe implements AutoCloseable {
    *
    * @return how long the commit in progress has been waiting, in milliseconds; 0 if there is none
    */
-  long keepOn(long ofLife) {
-    if (ofLife != life) {
+  long probeIfDue(long forIncarnation) {
+    if (forIncarnation != incarnation) {
       close();
-      life = ofLife;
+      incarnation = forIncarnation;
     }
     Long since = committingSince;
     if (since != null) {
-      return waited.look(since, System.nanoTime()).toMillis();
+      return waited.observe(since, System.nanoTime()).toMillis();
     }
     commits.start(PAUSE, this::commit);
     return 0;
@@ -79,7 +79,7 @@ final class LocalCommitProbe implements AutoCloseable {
       if (open == null || !open.isKept()) {
         close();
         open = SuperuserSession.open(config, config.times().patience());
-        open.answerAnyTime();
+        open.disableTimeout();
         session = open;
         idleUntil = Deadline.in(Duration.ZERO);
       }

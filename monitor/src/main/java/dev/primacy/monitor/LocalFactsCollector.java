@@ -3,24 +3,24 @@ package dev.primacy.monitor;
 import dev.primacy.api.v1.ReplayPace;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
-import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.time.MonoTime;
-import dev.primacy.postgres.datadir.AutoConf;
-import dev.primacy.postgres.session.Checkpoints;
-import dev.primacy.postgres.session.ConnInfo;
-import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.session.Checkpoints;
+import dev.primacy.postgres.session.ConnInfo;
 import dev.primacy.postgres.session.ReplayBlockReason;
 import dev.primacy.postgres.session.ServerState;
-import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.wal.TwinTimelines;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -46,7 +46,7 @@ public final class LocalFactsCollector implements AutoCloseable {
   private static final String NO_FILE_HANDLES = "Too many open files";
 
   private final LocalInstance instance;
-  private final IncarnationObservations notes;
+  private final IncarnationObservations observations;
   private final EpochMarkerTable marker;
   private final Checkpoints checkpoints;
   private final Runnable onServerEnd;
@@ -65,30 +65,30 @@ public final class LocalFactsCollector implements AutoCloseable {
 
   public LocalFactsCollector(
       LocalInstance instance,
-      IncarnationObservations notes,
+      IncarnationObservations observations,
       EpochMarkerTable marker,
       Checkpoints checkpoints,
       Runnable onServerEnd,
       Consumer<Duration> committed) {
     this.instance = instance;
-    this.notes = notes;
+    this.observations = observations;
     this.marker = marker;
     this.checkpoints = checkpoints;
     this.onServerEnd = onServerEnd;
     this.oldestWal = new OldestWal(instance.directory().segments());
     this.twins = new TwinTimelines(instance.directory().history());
-    this.closed = new ClosedStandbyCheck(instance, notes);
+    this.closed = new ClosedStandbyCheck(instance, observations);
     this.volume = new DataMountCheck(instance.config().volumeNote());
     this.commits = new LocalCommitProbe(instance.config(), committed);
   }
 
-  private record Seen(ObservedServer server, boolean fsync, Optional<String> trouble) {
-    Seen(ObservedServer server) {
+  private record ServerObservation(ObservedServer server, boolean fsync, Optional<String> trouble) {
+    ServerObservation(ObservedServer server) {
       this(server, false, Optional.empty());
     }
 
-    static Seen closed(ObservedServer server, String why) {
-      return new Seen(server, true, Optional.of(why));
+    static ServerObservation closed(ObservedServer server, String why) {
+      return new ServerObservation(server, true, Optional.of(why));
     }
   }
 
@@ -98,7 +98,7 @@ public final class LocalFactsCollector implements AutoCloseable {
   }
 
   /** Returns the current facts. */
-  public LocalFacts now() {
+  public LocalFacts collect() {
     details.clear();
     try {
       Optional<Path> unmounted = noteVolume();
@@ -154,22 +154,22 @@ public final class LocalFactsCollector implements AutoCloseable {
 
   private LocalFacts withData(long systemId) throws IOException {
     StandbyNote note = new StandbyNote(instance.directory());
-    Seen seen =
+    ServerObservation seen =
         note.hasDiverged()
-            ? new Seen(new ObservedServer.Absent(), false, Optional.of(DIVERGED))
-            : seeServer();
+            ? new ServerObservation(new ObservedServer.Absent(), false, Optional.of(DIVERGED))
+            : observeServer();
     return new LocalFacts(
         OptionalLong.of(systemId),
         instance.directory().token(),
-        notes.life(),
+        observations.incarnation(),
         seen.fsync(),
         seen.server(),
         seen.trouble());
   }
 
-  private Seen seeServer() throws IOException {
+  private ServerObservation observeServer() throws IOException {
     Optional<Postmaster> running = instance.postmaster();
-    if (notes.turnTo(running.map(Postmaster::incarnation).orElse(0L))) {
+    if (observations.resetIfNew(running.map(Postmaster::incarnation).orElse(0L))) {
       marker.forgetReplayed();
       replay = new ReplayMeter();
       twins = new TwinTimelines(instance.directory().history());
@@ -177,7 +177,7 @@ public final class LocalFactsCollector implements AutoCloseable {
     }
     if (running.isEmpty()) {
       boolean attached = instance.isAttached();
-      return new Seen(
+      return new ServerObservation(
           new ObservedServer.Down(
               attached, attached ? Optional.empty() : instance.directory().cleanEnd()));
     }
@@ -185,30 +185,32 @@ public final class LocalFactsCollector implements AutoCloseable {
     if (!running.get().acceptsSessions()) {
       return closed
           .find(running.get())
-          .map(server -> Seen.closed(server, ClosedStandbyCheck.EXPLANATION))
-          .orElseGet(() -> new Seen(new ObservedServer.Unresponsive(running.get().status())));
+          .map(server -> ServerObservation.closed(server, ClosedStandbyCheck.EXPLANATION))
+          .orElseGet(
+              () -> new ServerObservation(new ObservedServer.Unresponsive(running.get().status())));
     }
     try {
       ServerState state = instance.state();
-      notes.locked(false);
+      observations.locked(false);
       ObservedServer server = state.inRecovery() ? standby(state) : primary(state);
       noteDetails(state, server);
-      return new Seen(server, state.settings().fsync(), notes.trouble(state));
+      return new ServerObservation(server, state.settings().fsync(), observations.trouble(state));
     } catch (SQLException e) {
-      if (!running.get().lives()) {
-        return seeServer();
+      if (!running.get().isAlive()) {
+        return observeServer();
       }
       return closed
           .findLocked(running.get())
-          .map(server -> Seen.closed(server, ClosedStandbyCheck.LOCKED))
-          .orElseGet(
-              () -> new Seen(new ObservedServer.Unresponsive(String.valueOf(e.getMessage()))));
+          .map(server -> ServerObservation.closed(server, ClosedStandbyCheck.LOCKED))
+          .orElseGet(() ->
+              new ServerObservation(
+                  new ObservedServer.Unresponsive(String.valueOf(e.getMessage()))));
     }
   }
 
   /** Returns the walsenders of the last observation through which a standby could count twice. */
   public List<ServerState.Sender> mayCountTwice() {
-    return silent.mayCountTwice(notes.proven().map(p -> p.rule().required()).orElse(0));
+    return silent.mayCountTwice(observations.proven().map(p -> p.rule().required()).orElse(0));
   }
 
   /** Returns the walsenders whose standbys were silent at the last observation of a primary. */
@@ -226,9 +228,9 @@ public final class LocalFactsCollector implements AutoCloseable {
   private ObservedServer primary(ServerState state) throws IOException {
     int timeline = state.timeline().orElse(Timeline.FIRST.number());
     twins.forget(timeline);
-    Lsn flushed = WalEnd.flushed(instance.directory(), state);
+    Lsn flushed = WalEndFinder.flushed(instance.directory(), state);
     List<ObservedServer.Walsender> walsenders = new ArrayList<>();
-    silent.see(state.walsenders(), System.nanoTime());
+    silent.observe(state.walsenders(), System.nanoTime());
     for (ObservedServer.Walsender walsender : silent.connected()) {
       walsenders.add(whole(flushed, state, walsender));
     }
@@ -236,11 +238,11 @@ public final class LocalFactsCollector implements AutoCloseable {
         instance.directory().history().lineage(timeline),
         flushed,
         state.settings().standbyNames(),
-        notes.loaded(),
-        marker.acknowledged(notes.life()),
+        observations.loaded(),
+        marker.acknowledged(observations.incarnation()),
         walsenders,
-        commits.keepOn(notes.life()),
-        checkpoints.completed(notes.life()),
+        commits.probeIfDue(observations.incarnation()),
+        checkpoints.completed(observations.incarnation()),
         oldestWal.before(state.flushed(), state.settings().segmentBytes()));
   }
 
@@ -251,18 +253,22 @@ public final class LocalFactsCollector implements AutoCloseable {
    */
   private ObservedServer.Walsender whole(
       Lsn flushed, ServerState state, ObservedServer.Walsender walsender) throws IOException {
-    Lsn told = walsender.flushed();
-    if (told.isAfter(state.flushed()) || told.equals(Lsn.ZERO) || told.equals(flushed)) {
+    Lsn reported = walsender.flushed();
+    if (reported.isAfter(state.flushed())
+        || reported.equals(Lsn.ZERO)
+        || reported.equals(flushed)) {
       return walsender;
     }
     return walsender.flushedUpTo(
-        told.isAfter(flushed) ? flushed : WalEnd.wholeBefore(told, instance.directory(), state));
+        reported.isAfter(flushed)
+            ? flushed
+            : WalEndFinder.wholeBefore(reported, instance.directory(), state));
   }
 
   private ObservedServer standby(ServerState state) throws IOException {
-    Optional<Lsn> settled = notes.settledEnd(state);
+    Optional<Lsn> settled = observations.settledEnd(state);
     Optional<Position> end =
-        WalEnd.at(instance.directory(), settled.orElse(WalEnd.received(state)), state);
+        WalEndFinder.at(instance.directory(), settled.orElse(WalEndFinder.received(state)), state);
     if (end.isEmpty()) {
       return new ObservedServer.Unresponsive("no WAL file contains the end of its WAL");
     }
@@ -276,7 +282,7 @@ public final class LocalFactsCollector implements AutoCloseable {
         settled.isPresent(),
         upstream,
         state.receiver(),
-        notes.heardMillisAgo(),
+        observations.heardMillisAgo(),
         state.replayed(),
         replayedMarker(state.replayed()),
         upstream.isPresent() && state.parkedAt().isPresent() && !state.streaming());
@@ -300,7 +306,7 @@ public final class LocalFactsCollector implements AutoCloseable {
             .setDelayMillis(Math.toIntExact(state.settings().applyDelayMillis()))
             .setPaused(state.heldUp().equals(Optional.of(ReplayBlockReason.PAUSED)));
     replay
-        .see(new MonoTime(System.nanoTime()), end, state.replayed(), state.heldUp().isPresent())
+        .observe(new MonoTime(System.nanoTime()), end, state.replayed(), state.heldUp().isPresent())
         .ifPresent(pace::setBytesPerSecond);
     return pace.build();
   }

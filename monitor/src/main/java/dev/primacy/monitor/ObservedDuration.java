@@ -4,17 +4,17 @@ import java.time.Duration;
 
 /**
  * Measures how long a condition has been observed to last. Each observation adds the time since the
- * previous observation, but at most two heartbeats. A longer gap means that this process, and perhaps the
- * whole host, was suspended. That time says nothing about the condition.
+ * previous observation, but at most two heartbeats. A longer gap means that this process, and
+ * perhaps the whole host, was suspended. That time says nothing about the condition.
  *
  * <p>Not thread-safe.
  */
 public final class ObservedDuration {
 
-  static final Duration MOST_PER_LOOK = Duration.ofMillis(500);
+  static final Duration MAX_OBSERVATION_GAP = Duration.ofMillis(500);
 
   private long began;
-  private long lookedAt;
+  private long observedAt;
   private long nanos;
 
   /**
@@ -23,14 +23,14 @@ public final class ObservedDuration {
    * @param since when the condition began; a new value starts a new measurement
    * @return the observed duration, up to this observation
    */
-  Duration look(long since, long now) {
+  Duration observe(long since, long now) {
     if (nanos == 0 || began != since) {
       began = since;
-      lookedAt = since;
+      observedAt = since;
       nanos = 0;
     }
-    nanos += between(lookedAt, now, MOST_PER_LOOK).toNanos();
-    lookedAt = now;
+    nanos += between(observedAt, now, MAX_OBSERVATION_GAP).toNanos();
+    observedAt = now;
     return Duration.ofNanos(nanos);
   }
 

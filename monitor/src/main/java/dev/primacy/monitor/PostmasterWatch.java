@@ -37,7 +37,7 @@ final class PostmasterWatch implements AutoCloseable {
     OptionalInt descriptor = Libc.openPidfd(postmaster.pid());
     // Checked after the descriptor was opened, so that the descriptor certainly belongs to this
     // postmaster and not to a process that reuses its ID.
-    if (postmaster.lives()) {
+    if (postmaster.isAlive()) {
       if (descriptor.isPresent()) {
         awaitEnd(descriptor.getAsInt());
       } else {
@@ -58,7 +58,7 @@ final class PostmasterWatch implements AutoCloseable {
   }
 
   private void awaitEndSlowly() {
-    while (!closed && postmaster.lives()) {
+    while (!closed && postmaster.isAlive()) {
       LockSupport.parkNanos(FALLBACK.toNanos());
     }
   }

@@ -18,12 +18,12 @@ import java.util.function.Function;
  */
 public final class Prober {
 
-  private static final int MOST_AT_ONCE = 64;
+  private static final int MAX_CONCURRENT = 64;
 
   private final ManagerId observer;
   private final HostNames names = new HostNames();
-  private final Function<Address, Optional<Answer>> look;
-  private final Semaphore free = new Semaphore(MOST_AT_ONCE);
+  private final Function<Address, Optional<Answer>> probeOnce;
+  private final Semaphore permits = new Semaphore(MAX_CONCURRENT);
   private final ConcurrentHashMap<Address, Boolean> busy = new ConcurrentHashMap<>();
 
   public Prober(ManagerId observer) {
@@ -31,11 +31,11 @@ public final class Prober {
   }
 
   /**
-   * @param look probes one address once, within a time limit
+   * @param probeOnce probes one address once, within a time limit
    */
-  Prober(ManagerId observer, Function<Address, Optional<Answer>> look) {
+  Prober(ManagerId observer, Function<Address, Optional<Answer>> probeOnce) {
     this.observer = observer;
-    this.look = look;
+    this.probeOnce = probeOnce;
   }
 
   /**
@@ -46,7 +46,7 @@ public final class Prober {
     if (busy.putIfAbsent(address, true) != null) {
       return;
     }
-    if (!free.tryAcquire()) {
+    if (!permits.tryAcquire()) {
       busy.remove(address);
       return;
     }
@@ -56,10 +56,10 @@ public final class Prober {
           try {
             names
                 .last(address)
-                .flatMap(look)
+                .flatMap(probeOnce)
                 .ifPresent(a -> result.accept(new ProbeResult(observer, a, now())));
           } finally {
-            free.release();
+            permits.release();
             busy.remove(address);
           }
         });

@@ -1,7 +1,7 @@
 package dev.primacy.monitor;
 
-import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.wal.Lsn;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -30,7 +30,7 @@ final class ReplayMeter {
    *
    * @param blocked whether a pause, a delay or a query holds replay up
    */
-  OptionalLong see(MonoTime now, Lsn received, Lsn replayed, boolean blocked) {
+  OptionalLong observe(MonoTime now, Lsn received, Lsn replayed, boolean blocked) {
     boolean keptUp = receivedBefore.bytesSince(replayed) <= PAGE_BYTES;
     receivedBefore = received;
     if (keptUp) {

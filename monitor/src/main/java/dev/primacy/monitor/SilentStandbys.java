@@ -1,7 +1,7 @@
 package dev.primacy.monitor;
 
-import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.node.ObservedServer.Walsender;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.session.ServerState.Sender;
 import java.time.Duration;
 import java.util.List;
@@ -21,12 +21,13 @@ final class SilentStandbys {
   private record Silence(Sender sender, Duration lasting) {}
 
   private List<Silence> all = List.of();
-  private long lookedAt;
+  private long observedAt;
 
   /** Takes one observation of the walsenders into account. */
-  void see(List<Sender> senders, long nowNanos) {
-    Duration step = ObservedDuration.between(lookedAt, nowNanos, ObservedDuration.MOST_PER_LOOK);
-    lookedAt = nowNanos;
+  void observe(List<Sender> senders, long nowNanos) {
+    Duration step =
+        ObservedDuration.between(observedAt, nowNanos, ObservedDuration.MAX_OBSERVATION_GAP);
+    observedAt = nowNanos;
     all = senders.stream().map(sender -> new Silence(sender, silence(sender, step))).toList();
   }
 

@@ -1,6 +1,6 @@
 /**
- * Observes PostgreSQL servers: the agent's observations of its own server, probes of other servers over
- * new connections, and the activity that a switchover would disturb.
+ * Observes PostgreSQL servers: the agent's observations of its own server, probes of other servers
+ * over new connections, and the activity that a switchover would disturb.
  */
 @NullMarked
 package dev.primacy.monitor;

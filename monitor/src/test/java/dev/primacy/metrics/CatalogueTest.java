@@ -118,7 +118,7 @@ class CatalogueTest {
                   type(metric.kind()),
                   unit(metric.series()),
                   String.join(", ", metric.labels()),
-                  metric.teller().name().toLowerCase(Locale.ROOT).replace('_', ' '),
+                  metric.exporter().name().toLowerCase(Locale.ROOT).replace('_', ' '),
                   metric.meaning()));
     }
     return table.toString();

@@ -11,7 +11,7 @@ class MetricsTest {
   private final Metrics metrics = Metrics.ofManager("m1");
 
   @Test
-  void aGaugeIsToldAsItStandsWhenThePageIsRead() {
+  void aGaugeShowsItsValueWhenThePageIsRead() {
     metrics.gauges(page -> page.set(ManagerMetric.CLUSTER_EPOCH, 3, "orders"));
     assertThat(page().value("primacy_cluster_epoch", "cluster=\"orders\",manager=\"m1\""))
         .isEqualTo(3);
@@ -65,7 +65,7 @@ class MetricsTest {
   }
 
   @Test
-  void whatIsInNoCatalogueOrOtherwiseLabelledCannotBeTold() {
+  void anUnknownOrWronglyLabelledMetricIsRefused() {
     metrics.gauges(page -> page.set(AgentMetric.TIMELINE, 1));
     assertThatThrownBy(metrics::page).hasMessageContaining("TIMELINE");
     metrics.gauges(page -> page.set(ManagerMetric.NODE_HEARD, true, "orders"));

@@ -36,7 +36,7 @@ class DataMountCheckTest {
   }
 
   @Test
-  void dataOnTheRootFileSystemAreNeverOutOfSight() throws IOException {
+  void dataOnTheRootFileSystemAreAlwaysMounted() throws IOException {
     Files.writeString(volume.note(), "/etc\n");
     volume.remember(Path.of("/etc"));
     assertThat(volume.note()).doesNotExist();

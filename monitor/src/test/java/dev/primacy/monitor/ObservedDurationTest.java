@@ -16,33 +16,33 @@ final class ObservedDurationTest {
   @Test
   void addsUpWhatWasLookedAt() {
     for (int i = 0; i < 40; i++) {
-      look(BEGAN, 250);
+      observe(BEGAN, 250);
     }
-    assertThat(look(BEGAN, 250)).isEqualTo(Duration.ofMillis(41 * 250));
+    assertThat(observe(BEGAN, 250)).isEqualTo(Duration.ofMillis(41 * 250));
   }
 
   @Test
   void aPausedAgentHasSeenNothing() {
-    look(BEGAN, 250);
-    assertThat(look(BEGAN, 60_000))
-        .isEqualTo(ObservedDuration.MOST_PER_LOOK.plus(Duration.ofMillis(250)));
+    observe(BEGAN, 250);
+    assertThat(observe(BEGAN, 60_000))
+        .isEqualTo(ObservedDuration.MAX_OBSERVATION_GAP.plus(Duration.ofMillis(250)));
   }
 
   @Test
-  void aPauseBeforeTheFirstLookCountsNoMore() {
-    assertThat(look(BEGAN, 60_000)).isEqualTo(ObservedDuration.MOST_PER_LOOK);
+  void aPauseBeforeTheFirstObservationCountsNoMore() {
+    assertThat(observe(BEGAN, 60_000)).isEqualTo(ObservedDuration.MAX_OBSERVATION_GAP);
   }
 
   @Test
   void theNextOneBeginsAnew() {
-    look(BEGAN, 250);
-    look(BEGAN, 250);
+    observe(BEGAN, 250);
+    observe(BEGAN, 250);
     long next = now;
-    assertThat(look(next, 30)).isEqualTo(Duration.ofMillis(30));
+    assertThat(observe(next, 30)).isEqualTo(Duration.ofMillis(30));
   }
 
-  private Duration look(long since, long millis) {
+  private Duration observe(long since, long millis) {
     now += Duration.ofMillis(millis).toNanos();
-    return wait.look(since, now);
+    return wait.observe(since, now);
   }
 }

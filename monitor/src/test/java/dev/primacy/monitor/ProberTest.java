@@ -29,15 +29,15 @@ class ProberTest {
   }
 
   @Test
-  void looksAtOneServerOnceAtATime() {
+  void runsOneProbePerServerAtATime() {
     CountDownLatch hold = new CountDownLatch(1);
-    AtomicInteger looks = new AtomicInteger();
+    AtomicInteger probeCalls = new AtomicInteger();
     List<dev.primacy.core.observation.ProbeResult> seen = new CopyOnWriteArrayList<>();
     Prober prober =
         new Prober(
             M1,
             _ -> {
-              looks.incrementAndGet();
+              probeCalls.incrementAndGet();
               try {
                 hold.await();
               } catch (InterruptedException e) {
@@ -46,12 +46,12 @@ class ProberTest {
               return Optional.of(Answer.TIMED_OUT);
             });
     prober.probe(ONE, seen::add);
-    await().until(() -> looks.get() == 1);
+    await().until(() -> probeCalls.get() == 1);
     prober.probe(ONE, seen::add);
     prober.probe(TWO, seen::add);
-    await().until(() -> looks.get() == 2);
+    await().until(() -> probeCalls.get() == 2);
     hold.countDown();
     await().until(() -> seen.size() == 2);
-    assertThat(looks).hasValue(2);
+    assertThat(probeCalls).hasValue(2);
   }
 }

@@ -2,8 +2,8 @@ package dev.primacy.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.wal.Lsn;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
@@ -12,7 +12,7 @@ final class ReplayMeterTest {
   private final ReplayMeter meter = new ReplayMeter();
 
   private OptionalLong see(long second, long received, long replayed, boolean blocked) {
-    return meter.see(
+    return meter.observe(
         new MonoTime(second * 1_000_000_000),
         new Lsn(received * MB),
         new Lsn(replayed * MB),

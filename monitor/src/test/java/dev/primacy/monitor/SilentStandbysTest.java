@@ -3,8 +3,8 @@ package dev.primacy.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.LagTimes;
-import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.node.ObservedServer.Walsender;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.session.ServerState.Sender;
 import java.time.Duration;
 import java.util.List;
@@ -16,8 +16,8 @@ class SilentStandbysTest {
 
   @Test
   void aStallOfThePrimarysOwnHostIsNoSilence() {
-    standbys.see(List.of(sender(1, 0, 100)), 0);
-    standbys.see(List.of(sender(1, 0, 100)), Duration.ofMinutes(1).toNanos());
+    standbys.observe(List.of(sender(1, 0, 100)), 0);
+    standbys.observe(List.of(sender(1, 0, 100)), Duration.ofMinutes(1).toNanos());
 
     assertThat(standbys.connected()).hasSize(1);
   }
@@ -25,11 +25,11 @@ class SilentStandbysTest {
   @Test
   void aSilentStandbyCanCountTwiceOnlyForWalThatTooFewHold() {
     Sender ahead = sender(1, 0, 200);
-    for (int look = 0; look <= 8; look++) {
+    for (int observation = 0; observation <= 8; observation++) {
       assertThat(standbys.mayCountTwice(2)).isEmpty();
-      standbys.see(
-          List.of(ahead, sender(2, 0, 100), sender(3, look, 100)),
-          Duration.ofMillis(250L * look).toNanos());
+      standbys.observe(
+          List.of(ahead, sender(2, 0, 100), sender(3, observation, 100)),
+          Duration.ofMillis(250L * observation).toNanos());
     }
 
     assertThat(standbys.connected()).extracting(Walsender::applicationName).containsExactly("n3");

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /** An adapter's stream to one manager. Only the adapter's own thread calls its methods. */
 final class AdapterConnection implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(AdapterConnection.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(AdapterConnection.class);
   private static final int KEEP_ALIVE_SECONDS = 10;
 
   private final String manager;
@@ -64,7 +64,7 @@ final class AdapterConnection implements AutoCloseable {
     public void onNext(PoolerInstruction instruction) {
       if (hasWarned) {
         hasWarned = false;
-        LOG.info("manager={} answers again", manager);
+        LOGGER.info("manager={} answers again", manager);
       }
       instructions.accept(instruction);
     }
@@ -73,7 +73,7 @@ final class AdapterConnection implements AutoCloseable {
     public void onError(Throwable failure) {
       if (!hasWarned) {
         hasWarned = true;
-        LOG.warn("manager={} sends no topology: {}", manager, failure.getMessage());
+        LOGGER.warn("manager={} sends no topology: {}", manager, failure.getMessage());
       }
       isOpen = false;
     }

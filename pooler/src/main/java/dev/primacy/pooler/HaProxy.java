@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class HaProxy implements Pooler {
 
-  private static final Logger LOG = LoggerFactory.getLogger(HaProxy.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(HaProxy.class);
   private static final Duration LIMIT = Duration.ofSeconds(3);
   private static final int LONGEST_ANSWER = 1 << 20;
 
@@ -84,12 +84,12 @@ public final class HaProxy implements Pooler {
                         .formatted(backend, primary.getNode(), address)));
     for (String[] server : servers) {
       if (!server[NAME].equals(next)) {
-        order("set server %s/%s health down".formatted(backend, server[NAME]));
-        order("shutdown sessions server %s/%s".formatted(backend, server[NAME]));
+        execute("set server %s/%s health down".formatted(backend, server[NAME]));
+        execute("shutdown sessions server %s/%s".formatted(backend, server[NAME]));
       }
     }
-    order("set server %s/%s health up".formatted(backend, next));
-    LOG.info("HAProxy leads to {}", address);
+    execute("set server %s/%s health up".formatted(backend, next));
+    LOGGER.info("HAProxy leads to {}", address);
   }
 
   private static boolean isAt(String[] server, Address address) {
@@ -97,7 +97,7 @@ public final class HaProxy implements Pooler {
         && server[PORT].equals(Integer.toString(address.port()));
   }
 
-  private void order(String command) throws IOException {
+  private void execute(String command) throws IOException {
     String complaint = ask(command).strip();
     if (!complaint.isEmpty()) {
       throw new IOException(

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class PgBouncer implements Pooler {
 
-  private static final Logger LOG = LoggerFactory.getLogger(PgBouncer.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(PgBouncer.class);
   private static final Duration COMMANDS = Duration.ofSeconds(3);
 
   /**
@@ -123,7 +123,7 @@ public final class PgBouncer implements Pooler {
     if (configuration.isPresent()) {
       configuration.get().requireFrom(file.file(), names);
     } else if (isFirstCheck) {
-      LOG.warn(
+      LOGGER.warn(
           "cannot check whether {} includes {}, because a path is relative or a file is"
               + " unreadable; check it yourself",
           main,
@@ -171,7 +171,7 @@ public final class PgBouncer implements Pooler {
       }
       isDrained = true;
     } catch (ClosedChannelException e) {
-      LOG.warn(
+      LOGGER.warn(
           "a transaction did not end in {} s, so the switchover is cancelled",
           limits.drain().toSeconds());
     } finally {
@@ -192,7 +192,7 @@ public final class PgBouncer implements Pooler {
       if (which.test(database) && !isIdle) {
         hold();
         run(database.command("KILL"));
-        LOG.info(
+        LOGGER.info(
             "the connections of {} were ended, because they may not lead to the primary",
             database.name());
       }
@@ -221,7 +221,7 @@ public final class PgBouncer implements Pooler {
     }
     if (!logged.equals(Optional.of(primary))) {
       logged = Optional.of(primary);
-      LOG.info("PgBouncer leads to {}", primary);
+      LOGGER.info("PgBouncer leads to {}", primary);
     }
     unreached = Optional.empty();
     file.pointTo(primary); // somebody may have replaced the file since
@@ -257,7 +257,7 @@ public final class PgBouncer implements Pooler {
       }
       holds = false;
       if (!paused.isEmpty()) {
-        LOG.info(
+        LOGGER.info(
             "clients continue after {} ms",
             Duration.ofNanos(System.nanoTime() - heldSince).toMillis());
       }

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class PoolerAdapter implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(PoolerAdapter.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(PoolerAdapter.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   // Only the leader asks for a pause, so its instruction wins over another of the same revision.
@@ -84,13 +84,13 @@ public final class PoolerAdapter implements AutoCloseable {
       send(pooler.follow(newest.get()));
       if (!lastProblem.isEmpty()) {
         lastProblem = "";
-        LOG.info("the pooler follows the primary again");
+        LOGGER.info("the pooler follows the primary again");
       }
     } catch (IOException e) {
       String problem = "the pooler may not follow the primary: " + reason(e);
       if (!problem.equals(lastProblem)) {
         lastProblem = problem;
-        LOG.error(problem);
+        LOGGER.error(problem);
       }
       PoolerReport.Builder report =
           pooler.hasClientsToPause()
@@ -131,10 +131,11 @@ public final class PoolerAdapter implements AutoCloseable {
     connections.values().forEach(connection -> connection.send(report));
   }
 
-  private void take(PoolerInstruction told) {
+  private void take(PoolerInstruction instruction) {
     PoolerInstruction before =
-        newest.getAndUpdate(known -> OLDEST_FIRST.compare(known, told) > 0 ? known : told);
-    if (OLDEST_FIRST.compare(before, told) < 0) {
+        newest.getAndUpdate(
+            known -> OLDEST_FIRST.compare(known, instruction) > 0 ? known : instruction);
+    if (OLDEST_FIRST.compare(before, instruction) < 0) {
       boolean _ = changes.offer(true);
     }
   }
@@ -146,7 +147,8 @@ public final class PoolerAdapter implements AutoCloseable {
     try {
       pooler.release();
     } catch (IOException e) {
-      LOG.warn("cannot resume the pooler: {}; if clients wait, start the adapter again", reason(e));
+      LOGGER.warn(
+          "cannot resume the pooler: {}; if clients wait, start the adapter again", reason(e));
     }
   }
 }

@@ -1,13 +1,13 @@
 package dev.primacy.postgres;
 
-import dev.primacy.postgres.session.SuperuserSession;
-import dev.primacy.postgres.session.OwnDatabase;
-import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.session.BackgroundSession;
-import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.LocalEffect.WriteMarker;
 import dev.primacy.os.Deadline;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.session.BackgroundSession;
+import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -26,8 +26,6 @@ import org.jspecify.annotations.Nullable;
  * back.
  */
 public final class EpochMarkerTable implements AutoCloseable {
-
-  
 
   public static final String TABLE =
       """
@@ -62,17 +60,18 @@ public final class EpochMarkerTable implements AutoCloseable {
   }
 
   /** The newest acknowledged epoch, with the incarnation of the server in which it was written. */
-  private record Acknowledged(long life, Epoch epoch) {}
+  private record Acknowledged(long incarnation, Epoch epoch) {}
 
   /** One commit of a marker, in progress or ended. */
-  private record Attempt(long life, Epoch epoch, BackgroundSession session) {}
+  private record Attempt(long incarnation, Epoch epoch, BackgroundSession session) {}
 
   /** Begins to write the marker. While a commit of the same epoch waits, no second one begins. */
-  public EffectOutcome begin(WriteMarker order, long life) throws SQLException {
+  public EffectOutcome begin(WriteMarker effect, long incarnation) throws SQLException {
     Attempt before = latest.get();
-    if (before != null && before.life == life) {
-      boolean same = before.epoch.equals(order.epoch());
-      if (same && (!before.session.hasEnded() || acknowledged(life).equals(order.epoch()))) {
+    if (before != null && before.incarnation == incarnation) {
+      boolean same = before.epoch.equals(effect.epoch());
+      if (same
+          && (!before.session.hasEnded() || acknowledged(incarnation).equals(effect.epoch()))) {
         return EffectOutcome.DONE;
       }
       before.session.close();
@@ -80,11 +79,11 @@ public final class EpochMarkerTable implements AutoCloseable {
     LocalServerSettings config = instance.config();
     BackgroundSession writing =
         BackgroundSession.begin(
-            "marker-" + order.epoch(),
+            "marker-" + effect.epoch(),
             config.times(),
             answer -> open(config, answer),
-            session -> write(session, order, life));
-    latest.set(new Attempt(life, order.epoch(), writing));
+            session -> write(session, effect, incarnation));
+    latest.set(new Attempt(incarnation, effect.epoch(), writing));
     return EffectOutcome.DONE;
   }
 
@@ -101,16 +100,17 @@ public final class EpochMarkerTable implements AutoCloseable {
     }
   }
 
-  private void write(SuperuserSession session, WriteMarker order, long life) throws SQLException {
+  private void write(SuperuserSession session, WriteMarker effect, long incarnation)
+      throws SQLException {
     Connection connection = session.connection();
     connection.setAutoCommit(false);
     session.execute("set local synchronous_commit = on");
     if (session.one(HAS_TABLE, row -> row.getBoolean(1))
-        && OwnDatabase.distrust(connection).isEmpty()) {
+        && OwnDatabase.whyUntrusted(connection).isEmpty()) {
       try (PreparedStatement insert = connection.prepareStatement(WRITE)) {
-        insert.setLong(1, order.epoch().number());
-        insert.setString(2, order.node().name());
-        insert.setLong(3, order.decision());
+        insert.setLong(1, effect.epoch().number());
+        insert.setString(2, effect.node().name());
+        insert.setLong(3, effect.decision());
         insert.executeUpdate();
       }
     } else {
@@ -121,14 +121,14 @@ public final class EpochMarkerTable implements AutoCloseable {
     // If the wait for standbys was cancelled, COMMIT succeeds with a warning. The row may then be
     // on the primary alone, so it does not count.
     if (connection.getWarnings() == null) {
-      acknowledged.set(new Acknowledged(life, order.epoch()));
+      acknowledged.set(new Acknowledged(incarnation, effect.epoch()));
     }
   }
 
   /** Returns the newest epoch whose marker was acknowledged in this incarnation of the server. */
-  public Epoch acknowledged(long life) {
+  public Epoch acknowledged(long incarnation) {
     Acknowledged newest = acknowledged.get();
-    return newest.life() == life ? newest.epoch() : Epoch.NONE;
+    return newest.incarnation() == incarnation ? newest.epoch() : Epoch.NONE;
   }
 
   /** Forgets what was written, because somebody has removed it. The agent then writes it again. */
@@ -146,7 +146,7 @@ public final class EpochMarkerTable implements AutoCloseable {
     }
     try {
       SuperuserSession session = instance.markerSession();
-      if (OwnDatabase.distrust(session.connection()).isEmpty()) {
+      if (OwnDatabase.whyUntrusted(session.connection()).isEmpty()) {
         replayed = session.one(NEWEST, row -> new Epoch(row.getLong(1)));
         notBefore = null;
       } else {

@@ -1,16 +1,16 @@
 package dev.primacy.postgres;
 
-import dev.primacy.postgres.session.OwnDatabase;
-import dev.primacy.postgres.session.SuperuserSession;
-import dev.primacy.postgres.session.KeptSession;
-import dev.primacy.postgres.process.Postmaster;
-import dev.primacy.postgres.datadir.DataDirectory;
-import dev.primacy.postgres.session.ServerState;
 import dev.primacy.postgres.config.HostOwnedFiles;
-import dev.primacy.postgres.process.SharedMemory;
-import dev.primacy.postgres.datadir.ReplacementPaths;
-import dev.primacy.postgres.process.RunningProcesses;
+import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.process.RunningProcesses;
+import dev.primacy.postgres.process.SharedMemory;
+import dev.primacy.postgres.session.KeptSession;
+import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.ServerState;
+import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,21 +32,21 @@ public final class LocalInstance implements AutoCloseable {
   private volatile LocalServerSettings config;
   private final KeptSession session;
   private final KeptSession markerSession;
-  private final KeptSession asideSession;
-  private final ServerStateLock turn = new ServerStateLock();
-  private Duration patience;
-  private boolean aside;
-  private boolean looking;
+  private final KeptSession spareSession;
+  private final ServerStateLock lock = new ServerStateLock();
+  private Duration queryTimeout;
+  private boolean usesSpareSession;
+  private boolean observing;
   private volatile Optional<Postmaster> lastFound = Optional.empty();
   private @Nullable SharedMemory lastMemory;
 
   public LocalInstance(LocalServerSettings config) {
     this.written = config;
     this.config = config;
-    this.patience = config.times().look();
+    this.queryTimeout = config.times().observation();
     this.session = new KeptSession(config, Optional.empty());
     this.markerSession = new KeptSession(config, Optional.of(OwnDatabase.NAME));
-    this.asideSession = new KeptSession(config, Optional.empty());
+    this.spareSession = new KeptSession(config, Optional.empty());
   }
 
   public LocalServerSettings config() {
@@ -85,46 +85,50 @@ public final class LocalInstance implements AutoCloseable {
     return config.directory();
   }
 
-  public ReplacementPaths beside() throws IOException {
+  public ReplacementPaths replacementPaths() throws IOException {
     return ReplacementPaths.of(config);
   }
 
   /**
-   * Sets the time limit for answers. It is short for an observation of the server. It is longer for an
-   * effect, which may have to wait for a file sync on a busy disk.
+   * Sets the time limit for answers. It is short for an observation of the server. It is longer for
+   * an effect, which may have to wait for a file sync on a busy disk.
    */
-  public void answerWithin(Duration answer) {
-    patience = answer;
+  public void setQueryTimeout(Duration answer) {
+    queryTimeout = answer;
   }
 
-  public ServerStateLock turn() {
-    return turn;
+  public ServerStateLock lock() {
+    return lock;
   }
 
   /**
    * Begins an observation of the server.
    *
-   * @param duringEffect whether an effect waits meanwhile, so that the observation needs its own session
+   * @param duringEffect whether an effect waits meanwhile, so that the observation needs its own
+   *     session
    */
-  public void beginLook(boolean duringEffect) {
-    looking = true;
-    aside = duringEffect;
+  public void beginObservation(boolean duringEffect) {
+    observing = true;
+    usesSpareSession = duringEffect;
     lastFound = Optional.empty();
   }
 
-  public void endLook() {
-    looking = false;
-    aside = false;
+  public void endObservation() {
+    observing = false;
+    usesSpareSession = false;
   }
 
-  /** Like {@link #postmaster}, but during an observation it returns the one that the observation has found. */
+  /**
+   * Like {@link #postmaster}, but during an observation it returns the one that the observation has
+   * found.
+   */
   public Optional<Postmaster> recentPostmaster() throws IOException {
     Optional<Postmaster> found = lastFound;
-    return looking && found.isPresent() ? found : postmaster();
+    return observing && found.isPresent() ? found : postmaster();
   }
 
-  public void endAside() {
-    asideSession.close();
+  public void closeSpareSession() {
+    spareSession.close();
   }
 
   /** Returns the postmaster if it is running. */
@@ -133,7 +137,7 @@ public final class LocalInstance implements AutoCloseable {
     // A clean end removes postmaster.pid, but a stop must still find the processes that remain. So
     // the shared memory is remembered here.
     found.flatMap(Postmaster::memory).ifPresent(memory -> lastMemory = memory);
-    Optional<Postmaster> living = found.filter(Postmaster::lives);
+    Optional<Postmaster> living = found.filter(Postmaster::isAlive);
     lastFound = living;
     return living;
   }
@@ -181,14 +185,14 @@ public final class LocalInstance implements AutoCloseable {
 
   /** Returns the kept session. Throws if the server accepts no sessions. */
   public SuperuserSession session() throws SQLException, IOException {
-    return aside
-        ? asideSession.of(accepting().incarnation(), config.times().look())
-        : session.of(accepting().incarnation(), patience);
+    return usesSpareSession
+        ? spareSession.of(accepting().incarnation(), config.times().observation())
+        : session.of(accepting().incarnation(), queryTimeout);
   }
 
   /** Returns a kept session in the database of the epoch table, which may not exist. */
   SuperuserSession markerSession() throws SQLException, IOException {
-    return markerSession.of(accepting().incarnation(), config.times().look());
+    return markerSession.of(accepting().incarnation(), config.times().observation());
   }
 
   private Postmaster accepting() throws SQLException, IOException {
@@ -209,7 +213,7 @@ public final class LocalInstance implements AutoCloseable {
     try {
       return ServerState.read(kept);
     } catch (SQLException e) {
-      (aside ? asideSession : session).noticeSilence(e);
+      (usesSpareSession ? spareSession : session).onFailure(e);
       if (kept.isOpen() || SuperuserSession.isTimeout(e)) {
         throw e;
       }
@@ -222,7 +226,7 @@ public final class LocalInstance implements AutoCloseable {
   @Override
   public void close() {
     session.close();
-    asideSession.close();
+    spareSession.close();
     markerSession.close();
   }
 }

@@ -1,16 +1,16 @@
 package dev.primacy.postgres;
 
-import dev.primacy.postgres.session.SuperuserSession;
-import dev.primacy.postgres.process.Postmaster;
-import dev.primacy.postgres.datadir.DataDirectory;
-import dev.primacy.postgres.datadir.AutoConf;
-import dev.primacy.postgres.session.SqlText;
-import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.process.Libc;
-import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.Libc;
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.session.SqlText;
+import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -122,7 +122,7 @@ public final class OwnedSettings {
     }
     return deadline.await(INTERVAL, () -> isLoaded(session, wanted))
         ? EffectOutcome.DONE
-        : EffectOutcome.failed("the server did not load its settings: " + complaints(session));
+        : EffectOutcome.failed("the server did not load its settings: " + fileErrors(session));
   }
 
   /** Writes the whole file at once. Used while the server is down or does not answer. */
@@ -184,7 +184,7 @@ public final class OwnedSettings {
         "select coalesce(bool_or(applied), false) from pg_file_settings", row -> row.getBoolean(1));
   }
 
-  public static String complaints(SuperuserSession session) throws SQLException {
+  public static String fileErrors(SuperuserSession session) throws SQLException {
     return session.one(
         """
         select coalesce(string_agg(format('%s:%s: %s: %s', sourcefile, sourceline, name, error), '; '), 'no error shown')

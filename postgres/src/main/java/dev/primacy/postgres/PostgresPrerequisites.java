@@ -1,29 +1,23 @@
 package dev.primacy.postgres;
 
-import dev.primacy.postgres.datadir.InstalledVersion;
-import dev.primacy.postgres.config.ConfigurationFiles;
-import dev.primacy.postgres.datadir.DataDirectory;
-import dev.primacy.postgres.config.HostOwnedFiles;
-import dev.primacy.postgres.datadir.ReplacementPaths;
-import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.process.Libc;
-import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.core.id.Address;
-import dev.primacy.os.Deadline;
-import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.config.ConfigurationFiles;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.InstalledVersion;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.process.Libc;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Checks, when the agent of a new node starts, whether a PostgreSQL server can run on this host.
@@ -41,8 +35,7 @@ public final class PostgresPrerequisites {
           "pg_waldump",
           "pg_receivewal");
   private static final int LONGEST_SOCKET_PATH = 107;
-  
-  
+
   private static final Set<PosixFilePermission> OTHERS =
       EnumSet.of(
           PosixFilePermission.GROUP_WRITE,
@@ -58,14 +51,14 @@ public final class PostgresPrerequisites {
 
   /** Lists everything that is missing, as messages for operators; empty if nothing is missing. */
   public static List<String> missing(LocalServerSettings config) {
-    return new PostgresPrerequisites(config).look(Libc.isRoot());
+    return new PostgresPrerequisites(config).check(Libc.isRoot());
   }
 
   public static List<String> missing(LocalServerSettings config, boolean root) {
-    return new PostgresPrerequisites(config).look(root);
+    return new PostgresPrerequisites(config).check(root);
   }
 
-  private List<String> look(boolean root) {
+  private List<String> check(boolean root) {
     if (root) {
       missing.add(
           "PostgreSQL refuses to run as root; start the agent as the user that owns the data");
@@ -169,5 +162,4 @@ public final class PostgresPrerequisites {
       missing.add("cannot read " + config.dataDir() + ": " + e);
     }
   }
-
-  }
+}

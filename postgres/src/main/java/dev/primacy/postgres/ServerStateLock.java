@@ -22,12 +22,12 @@ public final class ServerStateLock {
 
   /** An action on the server that holds the lock. */
   @FunctionalInterface
-  public interface Alone<T> {
+  public interface ServerAction<T> {
     T run() throws SQLException, IOException;
   }
 
   /** Runs an effect, which holds the lock except while it waits. */
-  public <T> T effect(Alone<T> effect) throws SQLException, IOException {
+  public <T> T effect(ServerAction<T> effect) throws SQLException, IOException {
     lock.lock();
     try {
       return effect.run();
@@ -77,7 +77,7 @@ public final class ServerStateLock {
       if (deadline.hasPassed()) {
         return false;
       }
-      aside(() -> {
+      withoutLock(() -> {
         LockSupport.parkNanos(
             Deadline.pause(interval, Duration.ofNanos(System.nanoTime() - begun)).toNanos());
         return true;
@@ -90,7 +90,7 @@ public final class ServerStateLock {
    * Runs a part of an effect without the lock, so that the server's state may be read meanwhile.
    * The part must not use anything that reading the state uses.
    */
-  public <T> T aside(Alone<T> rest) throws SQLException, IOException {
+  public <T> T withoutLock(ServerAction<T> rest) throws SQLException, IOException {
     waiting = true;
     lock.unlock();
     try {

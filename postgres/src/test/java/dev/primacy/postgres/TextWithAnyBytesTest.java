@@ -1,13 +1,13 @@
 package dev.primacy.postgres;
 
-import dev.primacy.postgres.datadir.DataDirectory;
-import dev.primacy.postgres.datadir.AutoConf;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.TextWithAnyBytes;
+import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.datadir.DataDirectory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

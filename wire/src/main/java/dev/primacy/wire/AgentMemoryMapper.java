@@ -38,11 +38,11 @@ public final class AgentMemoryMapper {
   /** Leaves out the cluster's record, which managers ask for only when they have lost it. */
   static dev.primacy.api.v1.AgentMemory write(AgentMemory memory) {
     return dev.primacy.api.v1.AgentMemory.newBuilder()
-        .setEnrolled(memory.born())
+        .setEnrolled(memory.enrolled())
         .setAccepted(OrderMapper.write(memory.accepted()))
         .setGoal(OrderMapper.write(memory.goal()))
-        .setEnrolmentIndex(memory.birth())
-        .setHighestVoidGrant(memory.forgotten())
+        .setEnrolmentIndex(memory.enrolmentIndex())
+        .setHighestVoidGrant(memory.highestVoidGrant())
         .setRebuilt(memory.rebuilt())
         .setAttempted(memory.attempted().number())
         .setToken(memory.token())

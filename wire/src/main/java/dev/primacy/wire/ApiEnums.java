@@ -17,23 +17,23 @@ import dev.primacy.api.v1.Standing;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.core.cluster.ClusterTopology;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.cluster.RebuildReason;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.evidence.RankedCandidate;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.operation.PhaseTime;
-import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.cluster.PromotionPriority;
-import dev.primacy.core.evidence.Ranked;
-import dev.primacy.core.cluster.RebuildReason;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
+import dev.primacy.core.preflight.SwitchoverPreflight;
+import dev.primacy.core.recovery.RecoveryPlan;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.view.StalledCommits;
-import dev.primacy.core.preflight.SwitchoverPreflight;
-import dev.primacy.core.observation.ProbeResult;
-import dev.primacy.core.recovery.RecoveryPlan;
 import java.util.Locale;
 
 /**
@@ -63,8 +63,8 @@ public final class ApiEnums {
   public static final EnumMapping<PhaseTime.Phase, OperationPhase> OPERATION_PHASE =
       EnumMapping.of(PhaseTime.Phase.class, OperationPhase.class);
 
-  public static final EnumMapping<Reign.Origin, Origin> ORIGIN =
-      EnumMapping.of(Reign.Origin.class, Origin.class);
+  public static final EnumMapping<PrimaryEpoch.Origin, Origin> ORIGIN =
+      EnumMapping.of(PrimaryEpoch.Origin.class, Origin.class);
 
   public static final EnumMapping<OperationRecord.Outcome, Outcome> OUTCOME =
       EnumMapping.of(OperationRecord.Outcome.class, Outcome.class);
@@ -88,8 +88,8 @@ public final class ApiEnums {
   public static final EnumMapping<Observation.Seen, Seen> SEEN =
       EnumMapping.of(Observation.Seen.class, Seen.class);
 
-  public static final EnumMapping<Ranked.Standing, Standing> STANDING =
-      EnumMapping.of(Ranked.Standing.class, Standing.class);
+  public static final EnumMapping<RankedCandidate.Standing, Standing> STANDING =
+      EnumMapping.of(RankedCandidate.Standing.class, Standing.class);
 
   public static final EnumMapping<SwitchoverPreflight.Check, SwitchoverCheck> SWITCHOVER_CHECK =
       EnumMapping.of(SwitchoverPreflight.Check.class, SwitchoverCheck.class);

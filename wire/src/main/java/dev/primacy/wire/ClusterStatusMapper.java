@@ -5,17 +5,17 @@ import dev.primacy.api.v1.Durability;
 import dev.primacy.api.v1.FailoverBudget;
 import dev.primacy.api.v1.LostCluster;
 import dev.primacy.api.v1.ServerDetails;
-import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.candidate.FailoverDelay;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ClusterTopology;
+import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.view.ClusterView;
-import dev.primacy.core.candidate.FailoverDelay;
 import dev.primacy.core.preflight.FailoverReadiness;
+import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.view.StalledCommits;
 import java.time.Duration;
@@ -42,11 +42,11 @@ public final class ClusterStatusMapper {
             .setFailoverBudget(failoverBudget(view));
     state
         .confirmed()
-        .ifPresent(reign ->
+        .ifPresent(primaryEpoch ->
             builder
-                .setEpoch(reign.epoch().number())
-                .setPrimary(reign.primary().name())
-                .setDurability(durability(state.reigns().getLast())));
+                .setEpoch(primaryEpoch.epoch().number())
+                .setPrimary(primaryEpoch.primary().name())
+                .setDurability(durability(state.primaryEpochs().getLast())));
     StalledCommits.of(view).map(ClusterStatusMapper::commitWait).ifPresent(builder::setCommitWait);
     state.systemId().ifPresent(id -> builder.setSystemId(Long.toUnsignedString(id)));
     waiting.map(ApiEnums.NO_ACTION_REASON::write).ifPresent(builder::setWaiting);
@@ -86,9 +86,9 @@ public final class ClusterStatusMapper {
         .build();
   }
 
-  private static Durability durability(Reign reign) {
+  private static Durability durability(PrimaryEpoch primaryEpoch) {
     Durability.Builder builder = Durability.newBuilder();
-    for (LoggedDurabilityRule rule : reign.rules()) {
+    for (LoggedDurabilityRule rule : primaryEpoch.rules()) {
       switch (rule.stage()) {
         case ACTIVE -> {
           builder.setRule(rule.rule().toString()).setRequired(rule.rule().required());

@@ -9,15 +9,15 @@ import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.decision.DisplayedNode;
-import dev.primacy.core.preflight.FailoverReadiness;
-import dev.primacy.core.preflight.LimitComparison;
 import dev.primacy.core.decision.RemovedWal;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.NodeObservations;
+import dev.primacy.core.preflight.FailoverReadiness;
+import dev.primacy.core.preflight.StandbySettingsCheck;
+import dev.primacy.core.view.ClusterView;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -41,7 +41,7 @@ public final class NodeStatusMapper {
       Optional<FailoverReadiness> readiness,
       Map<NodeId, ServerDetails> details) {
     Node node = view.state().nodes().find(id).orElseThrow();
-    NodeObservations sight = view.sight(id);
+    NodeObservations observations = view.observations(id);
     DisplayedNode shown = DisplayedNode.of(view, id);
     NodeStatus.Builder builder =
         NodeStatus.newBuilder()
@@ -53,7 +53,7 @@ public final class NodeStatusMapper {
             .setSyncStandby(isAcknowledger(view, id));
     node.grant().ifPresent(a -> builder.setSyncStandbyGrant(a.number()));
     node.rebuild().ifPresent(r -> builder.setRebuild(ApiEnums.REBUILD_REASON.write(r.reason())));
-    sight
+    observations
         .report()
         .ifPresent(h -> {
           AgentReport report = h.report();
@@ -63,7 +63,7 @@ public final class NodeStatusMapper {
               .setIncarnation(report.facts().incarnation())
               .setDetails(detailsOf(id, details));
         });
-    LimitComparison.of(view, id)
+    StandbySettingsCheck.of(view, id)
         .forEach(low -> builder.getDetailsBuilder().addFindings(finding(low)));
     problem(view, id, details).ifPresent(builder::setTrouble);
     shown
@@ -86,7 +86,7 @@ public final class NodeStatusMapper {
     return details.getOrDefault(id, ServerDetails.getDefaultInstance());
   }
 
-  private static ServerFinding finding(LimitComparison.TooLow low) {
+  private static ServerFinding finding(StandbySettingsCheck.TooLow low) {
     return ServerFinding.newBuilder()
         .setKind(SERVER_FINDING_KIND_LOWER_THAN_PRIMARY)
         .setName(low.name())
@@ -104,7 +104,7 @@ public final class NodeStatusMapper {
       // PostgreSQL gives no time for a streaming standby that had caught up at its last reply.
       times.setWriteMillis(0).setFlushMillis(0).setReplayMillis(0);
     }
-    ServerDetails primary = detailsOf(view.state().reigns().getLast().primary(), details);
+    ServerDetails primary = detailsOf(view.state().primaryEpochs().getLast().primary(), details);
     return times
         .mergeFrom(
             primary.getStandbyLagsOrDefault(
@@ -126,7 +126,7 @@ public final class NodeStatusMapper {
   /** Returns the last problem on the node's host, in words. */
   public static Optional<String> problem(
       ClusterView view, NodeId id, Map<NodeId, ServerDetails> details) {
-    return view.sight(id)
+    return view.observations(id)
         .report()
         .flatMap(h ->
             missingMemory(view, id).or(() -> trouble(view, h.report(), detailsOf(id, details))));
@@ -160,7 +160,10 @@ public final class NodeStatusMapper {
   }
 
   private static boolean isAcknowledger(ClusterView view, NodeId id) {
-    return view.state().reign().filter(r -> r.rules().getFirst().rule().names(id)).isPresent();
+    return view.state()
+        .primaryEpoch()
+        .filter(r -> r.rules().getFirst().rule().names(id))
+        .isPresent();
   }
 
   /** Returns what an agent needs for the health checks of load balancers. */
@@ -175,7 +178,7 @@ public final class NodeStatusMapper {
                     .filter(r -> r.epoch().equals(state.epoch()) && r.primary().equals(node))
                     .isPresent())
             .setSyncStandby(
-                state.reign().filter(r -> r.newestRule().rule().names(node)).isPresent());
+                state.primaryEpoch().filter(r -> r.newestRule().rule().names(node)).isPresent());
     if (ofPrimary.isPresent()
         && ofPrimary.get().server() instanceof ObservedServer.Primary primary) {
       DisplayedNode.Lag.of(state, node, primary)

@@ -5,7 +5,8 @@ import dev.primacy.api.v1.Choice;
 import dev.primacy.api.v1.CompletenessKind;
 import dev.primacy.api.v1.Count;
 import dev.primacy.api.v1.FencingEvidenceKind;
-import dev.primacy.api.v1.OrderRecord;
+import dev.primacy.api.v1.RequestRecord;
+import dev.primacy.core.cluster.RecordedRequest;
 import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.Completeness.FinalPosition;
 import dev.primacy.core.evidence.Completeness.FloorHeld;
@@ -14,8 +15,7 @@ import dev.primacy.core.evidence.Completeness.LaterPosition;
 import dev.primacy.core.evidence.Completeness.LaterTimeline;
 import dev.primacy.core.evidence.Completeness.LossAccepted;
 import dev.primacy.core.evidence.Completeness.OwnPrimary;
-import dev.primacy.core.evidence.Completeness.VouchedFor;
-import dev.primacy.core.id.Epoch;
+import dev.primacy.core.evidence.Completeness.QuorumIntact;
 import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.evidence.FencingEvidence.AgentConfirmed;
@@ -24,19 +24,19 @@ import dev.primacy.core.evidence.FencingEvidence.LeaseExpired;
 import dev.primacy.core.evidence.FencingEvidence.OperatorOverride;
 import dev.primacy.core.evidence.FencingEvidence.QuorumDetached;
 import dev.primacy.core.evidence.FencingEvidence.SelfChosen;
+import dev.primacy.core.evidence.Loss;
+import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.evidence.RankedCandidate;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.ForcedFailover.Accepted;
-import dev.primacy.core.evidence.Loss;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.operation.PhaseTime;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.evidence.PrimaryChoice;
-import dev.primacy.core.evidence.Ranked;
-import dev.primacy.core.cluster.RecordedOrder;
 import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.wal.Position;
 import java.util.Optional;
 
 /**
@@ -56,7 +56,7 @@ public final class OperationMapper {
             .setOutcome(ApiEnums.OUTCOME.write(record.outcome()))
             .setConfirmedAtMillis(record.confirmedAtMillis());
     record.choice().ifPresent(choice -> builder.setChoice(write(choice)));
-    record.planned().ifPresent(order -> builder.setPlanned(write(order)));
+    record.planned().ifPresent(request -> builder.setPlanned(write(request)));
     record.problem().map(OperationMapper::write).ifPresent(builder::setProblem);
     record.forced().map(OperationMapper::write).ifPresent(builder::setForced);
     record.losses().forEach(loss -> builder.addLosses(write(loss)));
@@ -204,7 +204,7 @@ public final class OperationMapper {
     var builder =
         dev.primacy.api.v1.Completeness.newBuilder().setEpoch(completeness.epoch().number());
     switch (completeness) {
-      case VouchedFor v ->
+      case QuorumIntact v ->
           builder
               .setKind(CompletenessKind.COMPLETENESS_KIND_QUORUM_INTACT)
               .setCount(write(v.count()));
@@ -257,7 +257,7 @@ public final class OperationMapper {
     String node = message.getCandidate();
     Completeness proof =
         switch (message.getKind()) {
-          case COMPLETENESS_KIND_QUORUM_INTACT -> new VouchedFor(epoch, read(message.getCount()));
+          case COMPLETENESS_KIND_QUORUM_INTACT -> new QuorumIntact(epoch, read(message.getCount()));
           case COMPLETENESS_KIND_LATER_TIMELINE ->
               new LaterTimeline(epoch, later, new NodeId(node));
           case COMPLETENESS_KIND_LATER_POSITION ->
@@ -289,7 +289,7 @@ public final class OperationMapper {
     return proof;
   }
 
-  private static dev.primacy.api.v1.Ranked write(Ranked ranked) {
+  private static dev.primacy.api.v1.Ranked write(RankedCandidate ranked) {
     return dev.primacy.api.v1.Ranked.newBuilder()
         .setNode(ranked.node().name())
         .setPosition(ValueMapper.write(ranked.position()))
@@ -297,8 +297,8 @@ public final class OperationMapper {
         .build();
   }
 
-  private static Ranked read(dev.primacy.api.v1.Ranked ranked) {
-    return new Ranked(
+  private static RankedCandidate read(dev.primacy.api.v1.Ranked ranked) {
+    return new RankedCandidate(
         new NodeId(ranked.getNode()),
         ValueMapper.read(ranked.getPosition()),
         ApiEnums.STANDING.read(ranked.getStanding()));
@@ -400,22 +400,22 @@ public final class OperationMapper {
         loss.hasBytes() ? Optional.of(loss.getBytes()) : Optional.empty());
   }
 
-  public static OrderRecord write(RecordedOrder order) {
-    return OrderRecord.newBuilder()
-        .setAtMillis(order.atMillis())
-        .setCluster(order.cluster())
-        .setBy(order.by())
-        .setOrder(order.order())
-        .setAnswer(order.answer())
+  public static RequestRecord write(RecordedRequest request) {
+    return RequestRecord.newBuilder()
+        .setAtMillis(request.atMillis())
+        .setCluster(request.cluster())
+        .setBy(request.by())
+        .setRequest(request.request())
+        .setAnswer(request.answer())
         .build();
   }
 
-  public static RecordedOrder read(OrderRecord order) {
-    return new RecordedOrder(
-        order.getAtMillis(),
-        order.getCluster(),
-        order.getBy(),
-        order.getOrder(),
-        order.getAnswer());
+  public static RecordedRequest read(RequestRecord request) {
+    return new RecordedRequest(
+        request.getAtMillis(),
+        request.getCluster(),
+        request.getBy(),
+        request.getRequest(),
+        request.getAnswer());
   }
 }

@@ -6,14 +6,12 @@ import dev.primacy.api.v1.Goal.BeStandby;
 import dev.primacy.api.v1.Goal.Bootstrap;
 import dev.primacy.api.v1.Goal.Detached;
 import dev.primacy.api.v1.Goal.Enrol;
-import dev.primacy.api.v1.Goal.Pledged;
 import dev.primacy.api.v1.Goal.PrepareSwitchover;
+import dev.primacy.api.v1.Goal.PromiseOnly;
 import dev.primacy.api.v1.Goal.Rebuild;
 import dev.primacy.api.v1.Goal.StopPrimary;
 import dev.primacy.api.v1.Goal.Stopped;
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.wal.MaxWalEndToFollow;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.Lease;
@@ -21,6 +19,8 @@ import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.order.RecordCopy;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.MaxWalEndToFollow;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -69,7 +69,7 @@ public final class OrderMapper {
       case Goal.BePrimary primary -> builder.setBePrimary(write(primary));
       case Goal.BeStandby standby -> builder.setBeStandby(write(standby));
       case Goal.Detached _ -> builder.setDetached(Detached.getDefaultInstance());
-      case Goal.Pledged _ -> builder.setPledged(Pledged.getDefaultInstance());
+      case Goal.PromiseOnly _ -> builder.setPromiseOnly(PromiseOnly.getDefaultInstance());
       case Goal.PrepareSwitchover(Goal.BePrimary primary, long checkpoint) ->
           builder.setPrepareSwitchover(
               PrepareSwitchover.newBuilder()
@@ -96,7 +96,7 @@ public final class OrderMapper {
       case BE_PRIMARY -> Optional.of(read(goal.getBePrimary()));
       case BE_STANDBY -> Optional.of(read(goal.getBeStandby()));
       case DETACHED -> Optional.of(new Goal.Detached());
-      case PLEDGED -> Optional.of(new Goal.Pledged());
+      case PROMISE_ONLY -> Optional.of(new Goal.PromiseOnly());
       case PREPARE_SWITCHOVER ->
           Optional.of(
               new Goal.PrepareSwitchover(

@@ -7,20 +7,20 @@ import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.Shutdown;
 import dev.primacy.api.v1.Upstream;
 import dev.primacy.api.v1.Walsender;
+import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.cluster.NodeSettings;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -282,8 +282,8 @@ public final class ReportMapper {
             .setCluster(cluster.name())
             .setNode(node.name())
             .setAccepted(OrderMapper.write(mark.accepted()))
-            .setEnrolmentIndex(mark.birth())
-            .setHighestVoidGrant(mark.forgotten())
+            .setEnrolmentIndex(mark.enrolmentIndex())
+            .setHighestVoidGrant(mark.highestVoidGrant())
             .setRebuilt(mark.rebuilt());
     mark.end().map(ValueMapper::write).ifPresent(message::setEnd);
     return message.build();

@@ -3,12 +3,12 @@ package dev.primacy.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.OperationProblem;
-import dev.primacy.core.id.Epoch;
 import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.OperationProblem.Kind;
 import dev.primacy.core.operation.OperationRecord;
-import dev.primacy.core.evidence.Verdict;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -3,30 +3,30 @@ package dev.primacy.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.ServerDetails;
-import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Lineage;
-import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.wal.MaxWalEndToFollow;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
-import dev.primacy.core.wal.Position;
 import dev.primacy.core.cluster.PromotionPriority;
-import dev.primacy.core.id.RecoveryGeneration;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
-import dev.primacy.core.wal.Timeline;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.Lease;
-import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.order.RecordCopy;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.MaxWalEndToFollow;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +54,7 @@ class RoundTripTest {
         new Goal.Bootstrap(1),
         new Goal.BePrimary(
             new Epoch(6),
-            Reign.Origin.PROMOTED,
+            PrimaryEpoch.Origin.PROMOTED,
             new Timeline(6, 4012),
             END,
             41,
@@ -64,7 +64,7 @@ class RoundTripTest {
             Optional.of(Duration.ofSeconds(30))),
         new Goal.BePrimary(
             new Epoch(6),
-            Reign.Origin.REINSTATED,
+            PrimaryEpoch.Origin.REINSTATED,
             new Timeline(5, 4013),
             END,
             41,
@@ -75,12 +75,12 @@ class RoundTripTest {
             "pg1:5432", grant, new MaxWalEndToFollow(LINEAGE, Optional.of(END.lsn()))),
         new Goal.BeStandby("pg1:5432", grant, new MaxWalEndToFollow(LINEAGE, Optional.empty())),
         new Goal.Detached(),
-        new Goal.Pledged(),
+        new Goal.PromiseOnly(),
         new Goal.Stopped(),
         new Goal.PrepareSwitchover(
             new Goal.BePrimary(
                 new Epoch(6),
-                Reign.Origin.PROMOTED,
+                PrimaryEpoch.Origin.PROMOTED,
                 new Timeline(6, 4014),
                 END,
                 41,
@@ -165,11 +165,13 @@ class RoundTripTest {
         });
   }
 
-  /** A generation promise contains only the generation of managers that the agent obeys from now on. */
+  /**
+   * A generation promise contains only the generation of managers that the agent obeys from now on.
+   */
   @Test
-  void aPledgeArrivesAsItWasSent() {
-    Order pledge = Order.pledge(new RecoveryGeneration(3, Long.MIN_VALUE));
-    assertThat(OrderMapper.read(OrderMapper.write(pledge))).contains(pledge);
+  void aGenerationPromiseArrivesAsItWasSent() {
+    Order generationPromise = Order.generationPromise(new RecoveryGeneration(3, Long.MIN_VALUE));
+    assertThat(OrderMapper.read(OrderMapper.write(generationPromise))).contains(generationPromise);
   }
 
   @Test

@@ -3,8 +3,8 @@ package dev.primacy.agent.copy;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.DurableFiles;
-import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.session.SqlText;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -31,7 +31,7 @@ public final class CloneSlots {
 
   public static final String PREFIX = "primacy_clone_";
 
-  private static final Logger LOG = LoggerFactory.getLogger(CloneSlots.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(CloneSlots.class);
 
   private static final long CAUGHT_UP_BYTES = 16L << 20;
   private static final Duration PAUSE = Duration.ofSeconds(10);
@@ -39,12 +39,12 @@ public final class CloneSlots {
   private static final List<String> EXISTS_OR_NONE_FREE = List.of("42710", "53400", "55000");
 
   private final LocalServerSettings config;
-  private final Path note;
+  private final Path slotsFile;
   private final BackgroundTask releases = BackgroundTask.named("clone-slots");
 
   public CloneSlots(LocalServerSettings config) {
     this.config = config;
-    this.note = config.stateDir().resolve("clone.slots");
+    this.slotsFile = config.stateDir().resolve("clone.slots");
   }
 
   /**
@@ -60,7 +60,7 @@ public final class CloneSlots {
     try (Connection connection = new CopySource(config, source).connectForReplication();
         Statement statement = connection.createStatement()) {
       Optional<String> earlier =
-          DurableFiles.read(note)
+          DurableFiles.read(slotsFile)
               .orElse("")
               .lines()
               .filter(slot -> slot.startsWith(source + " "))
@@ -77,7 +77,8 @@ public final class CloneSlots {
   private String newName(Address source) throws IOException {
     release(Optional.empty());
     String name = PREFIX + Long.toHexString(new SecureRandom().nextLong());
-    DurableFiles.write(note, DurableFiles.read(note).orElse("") + source + " " + name + "\n");
+    DurableFiles.write(
+        slotsFile, DurableFiles.read(slotsFile).orElse("") + source + " " + name + "\n");
     return name;
   }
 
@@ -86,8 +87,8 @@ public final class CloneSlots {
    *
    * @param end the end of this node's WAL; a slot stays until its source has hardly more
    */
-  public void keepOn(Lsn end) {
-    if (Files.exists(note)) {
+  public void releaseIfDue(Lsn end) {
+    if (Files.exists(slotsFile)) {
       releases.start(PAUSE, () -> releaseSoon(end));
     }
   }
@@ -96,7 +97,7 @@ public final class CloneSlots {
     try {
       release(Optional.of(end));
     } catch (IOException e) {
-      LOG.warn("cannot delete the replication slot of the last clone", e);
+      LOGGER.warn("cannot delete the replication slot of the last clone", e);
     }
   }
 
@@ -104,7 +105,7 @@ public final class CloneSlots {
    * @param end empty if no clone needs a slot any more
    */
   private void release(Optional<Lsn> end) throws IOException {
-    for (String slot : DurableFiles.read(note).orElse("").lines().toList()) {
+    for (String slot : DurableFiles.read(slotsFile).orElse("").lines().toList()) {
       if (isReleased(slot, end)) {
         forget(slot);
       }
@@ -113,11 +114,11 @@ public final class CloneSlots {
 
   private synchronized void forget(String slot) throws IOException {
     List<String> others =
-        DurableFiles.read(note).orElse("").lines().filter(s -> !s.equals(slot)).toList();
+        DurableFiles.read(slotsFile).orElse("").lines().filter(s -> !s.equals(slot)).toList();
     if (others.isEmpty()) {
-      DurableFiles.delete(note);
+      DurableFiles.delete(slotsFile);
     } else {
-      DurableFiles.write(note, String.join("\n", others) + "\n");
+      DurableFiles.write(slotsFile, String.join("\n", others) + "\n");
     }
   }
 
@@ -153,6 +154,6 @@ public final class CloneSlots {
    */
   public static void abandon(SuperuserSession session, String slot) throws SQLException {
     session.execute("select pg_drop_replication_slot(" + SqlText.literal(slot) + ")");
-    LOG.warn("deleted the replication slot {}: its WAL would have filled the disk", slot);
+    LOGGER.warn("deleted the replication slot {}: its WAL would have filled the disk", slot);
   }
 }

@@ -2,12 +2,12 @@ package dev.primacy.agent.copy;
 
 import dev.primacy.core.id.Address;
 import dev.primacy.os.DurableFiles;
-import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.config.EditedFiles;
 import dev.primacy.postgres.config.HostFileBackup;
 import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.datadir.WalEndAtFollow;
 import java.io.IOException;
@@ -23,7 +23,7 @@ public record CopiedDataDirectory(DataDirectory directory) {
    * Turns the copy into data of this host: detached, and with the sentinel as durability rule. The
    * token is written last.
    */
-  public void settle(LocalServerSettings config, Address source, long token)
+  public void adopt(LocalServerSettings config, Address source, long token)
       throws SQLException, IOException {
     directory.sync(); // the copying programs do not: they would sync file by file
     directory.putStandbySignal();

@@ -5,14 +5,13 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.TextWithAnyBytes;
-import dev.primacy.postgres.session.ConnInfo;
-import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.EpochMarkerTable;
-import dev.primacy.postgres.wal.HistoryFiles;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.session.ConnInfo;
 import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.postgres.session.SessionOptions;
+import dev.primacy.postgres.wal.HistoryFiles;
 import dev.primacy.postgres.wal.TwinTimelines;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -59,10 +58,7 @@ public final class CopySource {
     this.address = address;
   }
 
-  /**
-   * Returns the statements that grant these rights, for the database {@link
-   * EpochMarkerTable#DATABASE}.
-   */
+  /** Returns the statements that grant these rights, for the database {@link OwnDatabase#NAME}. */
   public static List<String> rights(String role) {
     return List.of(
         "grant execute on function primacy.checkpoint() to " + role,
@@ -78,16 +74,16 @@ public final class CopySource {
 
   /** Returns the connection string for {@code pg_rewind}. */
   public String conninfo() {
-    Map<String, String> words = new LinkedHashMap<>();
-    words.put("host", address.host());
-    words.put("port", Integer.toString(address.port()));
-    words.put("user", config.replication().user());
-    words.put("dbname", OwnDatabase.NAME);
-    words.put("gssencmode", "disable");
+    Map<String, String> parameters = new LinkedHashMap<>();
+    parameters.put("host", address.host());
+    parameters.put("port", Integer.toString(address.port()));
+    parameters.put("user", config.replication().user());
+    parameters.put("dbname", OwnDatabase.NAME);
+    parameters.put("gssencmode", "disable");
     // A slow source is waited for. These end the wait for a host that is gone.
-    words.put("keepalives_idle", "30");
-    words.put("keepalives_interval", "30");
-    return new ConnInfo(words).text();
+    parameters.put("keepalives_idle", "30");
+    parameters.put("keepalives_interval", "30");
+    return new ConnInfo(parameters).text();
   }
 
   /**
@@ -98,7 +94,7 @@ public final class CopySource {
    */
   public EffectOutcome checkpoint(Deadline deadline) throws SQLException, IOException {
     try (Connection connection = connect()) {
-      Optional<String> distrust = OwnDatabase.distrust(connection);
+      Optional<String> distrust = OwnDatabase.whyUntrusted(connection);
       if (distrust.isPresent()) {
         return EffectOutcome.failed(distrust.get());
       }
@@ -171,7 +167,7 @@ public final class CopySource {
   }
 
   /** Writes and flushes one WAL record on the source, so that its flush position moves on. */
-  public void writeOn() throws SQLException, IOException {
+  public void advanceWal() throws SQLException, IOException {
     try (Connection connection = connect();
         Statement statement = connection.createStatement()) {
       statement.execute("select pg_logical_emit_message(true, 'primacy', 'rewind')");

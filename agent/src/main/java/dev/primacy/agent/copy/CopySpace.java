@@ -101,11 +101,11 @@ public final class CopySpace {
   }
 
   /** Describes a copy that filled a disk before its size was known. */
-  public String words(String failure) {
-    return "the copy does not fit beside the old data; %s (%s)".formatted(wayOut(), failure);
+  public String describeFullDisk(String failure) {
+    return "the copy does not fit beside the old data; %s (%s)".formatted(remedy(), failure);
   }
 
-  private String wayOut() {
+  private String remedy() {
     return "free some space, or stop PostgreSQL on this node and delete %s if its old data are not needed"
         .formatted(present);
   }
@@ -117,11 +117,11 @@ public final class CopySpace {
     }
     String where = places.stream().map(Path::toString).collect(Collectors.joining(" and "));
     return "the copy needs %d MB beside the old data, but only %d MB are free at %s; %s"
-        .formatted(rest / MEGABYTE, free / MEGABYTE, where, wayOut());
+        .formatted(rest / MEGABYTE, free / MEGABYTE, where, remedy());
   }
 
   /** Fails if the copy was ended because of too little space. */
-  public EffectOutcome verdict() {
+  public EffectOutcome outcome() {
     return shortage.<EffectOutcome>map(EffectOutcome::failed).orElse(EffectOutcome.DONE);
   }
 }

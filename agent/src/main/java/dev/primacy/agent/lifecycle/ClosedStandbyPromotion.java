@@ -1,13 +1,13 @@
 package dev.primacy.agent.lifecycle;
 
-import dev.primacy.core.wal.Position;
 import dev.primacy.core.node.LocalEffect.Promote;
+import dev.primacy.core.wal.Position;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
-import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -35,13 +35,13 @@ public final class ClosedStandbyPromotion {
     this.instance = instance;
   }
 
-  public EffectOutcome run(Promote order, Position end, Deadline deadline)
+  public EffectOutcome run(Promote effect, Position end, Deadline deadline)
       throws SQLException, IOException {
-    Promoting promoting = new Promoting(instance);
-    return promoting
-        .prepare(order.timeline(), end.timeline().number(), isArchiving(deadline))
+    StandbyPromoter promoter = new StandbyPromoter(instance);
+    return promoter
+        .prepare(effect.timeline(), end.timeline().number(), isArchiving(deadline))
         .then(this::promote)
-        .then(() -> promoting.settle(order.timeline()));
+        .then(() -> promoter.verifyTimeline(effect.timeline()));
   }
 
   private boolean isArchiving(Deadline deadline) throws IOException {
@@ -52,9 +52,9 @@ public final class ClosedStandbyPromotion {
     if (!config.configFileIsInside()) {
       command.addAll(List.of("-c", "config_file=" + config.configFile()));
     }
-    List<String> said = new ArrayList<>();
-    var _ = new ProgramRunner(command).inEnglish().onLine(said::add).run(deadline);
-    return !said.equals(List.of("off"));
+    List<String> output = new ArrayList<>();
+    var _ = new ProgramRunner(command).inEnglish().onLine(output::add).run(deadline);
+    return !output.equals(List.of("off"));
   }
 
   private boolean answers() throws IOException {
@@ -67,12 +67,12 @@ public final class ClosedStandbyPromotion {
 
   /** Does what {@code pg_ctl promote} does, until the server accepts connections as a primary. */
   private EffectOutcome promote() throws SQLException, IOException {
-    ServerLogExcerpt log = ServerLogExcerpt.begin(instance.config());
+    ServerLogExcerpt serverLog = ServerLogExcerpt.begin(instance.config());
     boolean ready =
         instance
-            .turn()
+            .lock()
             .await(
-                instance.turn().deadline(LIMIT),
+                instance.lock().deadline(LIMIT),
                 INTERVAL,
                 () -> {
                   Optional<Postmaster> running = instance.postmaster();
@@ -89,10 +89,11 @@ public final class ClosedStandbyPromotion {
     if (ready && instance.postmaster().isPresent()) {
       return EffectOutcome.DONE;
     }
-    EffectOutcome _ = new Stopping(instance).run(Deadline.in(instance.config().times().effect()));
+    EffectOutcome _ =
+        new ServerStopper(instance).run(Deadline.in(instance.config().times().effect()));
     instance.directory().putStandbySignal();
     return EffectOutcome.failed(
         "the server did not become ready as a primary: "
-            + log.failedRecovery().orElse("see " + instance.config().serverLog()));
+            + serverLog.failedRecovery().orElse("see " + instance.config().serverLog()));
   }
 }

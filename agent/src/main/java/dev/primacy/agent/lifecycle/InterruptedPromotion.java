@@ -4,12 +4,12 @@ import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.Deadline;
+import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.wal.HistoryFiles;
-import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.wal.TwinTimelines;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class InterruptedPromotion {
 
-  private static final Logger LOG = LoggerFactory.getLogger(InterruptedPromotion.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(InterruptedPromotion.class);
 
   private final LocalInstance instance;
   private final HistoryFiles history;
@@ -57,7 +57,8 @@ public final class InterruptedPromotion {
    * Is done if the standby knows no later timeline than that of its final WAL end. Otherwise stops
    * it, forgets those timelines, and fails.
    */
-  public EffectOutcome checkBeforePromotion(Timeline ordered, Optional<Position> end, Deadline deadline)
+  public EffectOutcome checkBeforePromotion(
+      Timeline ordered, Optional<Position> end, Deadline deadline)
       throws SQLException, IOException {
     // A file with the ordered number stays, so that the promotion is refused.
     List<Path> files =
@@ -69,7 +70,7 @@ public final class InterruptedPromotion {
 
   /** Stops the server and deletes history files. Only a start makes PostgreSQL forget them. */
   EffectOutcome forget(List<Path> files, Deadline deadline) throws SQLException, IOException {
-    if (new Stopping(instance).run(deadline) instanceof EffectOutcome.Failed failed) {
+    if (new ServerStopper(instance).run(deadline) instanceof EffectOutcome.Failed failed) {
       return failed;
     }
     for (Path file : files) {
@@ -85,7 +86,7 @@ public final class InterruptedPromotion {
     try {
       instance.directory().segments().restoreRenamed(current.number());
     } catch (IOException e) {
-      LOG.warn(
+      LOGGER.warn(
           "cannot copy a .partial WAL segment; a standby on an older timeline may not follow", e);
     }
   }

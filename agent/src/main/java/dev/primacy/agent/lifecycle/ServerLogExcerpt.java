@@ -111,12 +111,12 @@ public record ServerLogExcerpt(LocalServerSettings config, SortedMap<Path, Long>
   }
 
   /** Returns the last whole lines that were added to a file. */
-  private List<String> lines(Path log) throws IOException {
-    if (!Files.exists(log)) {
+  private List<String> lines(Path logFile) throws IOException {
+    if (!Files.exists(logFile)) {
       return List.of(); // somebody else has started the server, and it logs elsewhere
     }
-    long from = sizes.getOrDefault(log, 0L);
-    try (RandomAccessFile file = new RandomAccessFile(log.toFile(), "r")) {
+    long from = sizes.getOrDefault(logFile, 0L);
+    try (RandomAccessFile file = new RandomAccessFile(logFile.toFile(), "r")) {
       long begin = Math.max(from, file.length() - LONGEST);
       byte[] tail = new byte[(int) Math.max(0, file.length() - begin)];
       file.seek(begin);

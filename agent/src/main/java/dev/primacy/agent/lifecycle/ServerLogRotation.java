@@ -1,9 +1,9 @@
 package dev.primacy.agent.lifecycle;
 
-import dev.primacy.agent.copy.CopySpace;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.primacy.agent.copy.CopySpace;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.process.BackgroundTask;
 import java.io.IOException;
@@ -24,38 +24,38 @@ import org.slf4j.LoggerFactory;
  */
 public final class ServerLogRotation {
 
-  private static final Logger LOG = LoggerFactory.getLogger(ServerLogRotation.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(ServerLogRotation.class);
 
   private static final long LARGEST = 64L << 20;
   private static final Duration PAUSE = Duration.ofSeconds(10);
   private static final FileAttribute<?> OWNER_ONLY =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
 
-  private final Path log;
+  private final Path logFile;
   private final long largest;
   private final BackgroundTask rotations = BackgroundTask.named("server-log");
 
-  public ServerLogRotation(Path log) {
-    this(log, LARGEST);
+  public ServerLogRotation(Path logFile) {
+    this(logFile, LARGEST);
   }
 
-  ServerLogRotation(Path log, long largest) {
-    this.log = log;
+  ServerLogRotation(Path logFile, long largest) {
+    this.logFile = logFile;
     this.largest = largest;
   }
 
   /** Creates a missing log for its owner alone, because statements in it may contain passwords. */
-  static void create(Path log) throws IOException {
+  static void create(Path logFile) throws IOException {
     try {
-      Files.createFile(log, OWNER_ONLY);
+      Files.createFile(logFile, OWNER_ONLY);
     } catch (FileAlreadyExistsException e) {
       // it continues
     }
   }
 
   /** Begins to move the content to a second file if there is too much. */
-  public void keepOn() {
-    if (log.toFile().length() > largest) {
+  public void rotateIfNeeded() {
+    if (logFile.toFile().length() > largest) {
       rotations.start(PAUSE, this::rotate);
     }
   }
@@ -64,17 +64,17 @@ public final class ServerLogRotation {
     try {
       move();
     } catch (IOException e) {
-      LOG.warn("cannot shorten {}", log, e);
+      LOGGER.warn("cannot shorten {}", logFile, e);
     }
   }
 
   /** Moves the end of the content to the second file, and deletes everything else. */
   void move() throws IOException {
-    Path old = log.resolveSibling(log.getFileName() + ".old");
+    Path old = logFile.resolveSibling(logFile.getFileName() + ".old");
     Files.deleteIfExists(old);
-    try (FileChannel from = FileChannel.open(log, READ, WRITE)) {
+    try (FileChannel from = FileChannel.open(logFile, READ, WRITE)) {
       long kept = Math.min(from.size(), largest);
-      if (!CopySpace.lacks(DurableFiles.parentOf(log), kept)) {
+      if (!CopySpace.lacks(DurableFiles.parentOf(logFile), kept)) {
         create(old);
         try (FileChannel to = FileChannel.open(old, WRITE)) {
           from.position(from.size() - kept);

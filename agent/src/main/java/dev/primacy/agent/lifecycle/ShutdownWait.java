@@ -3,7 +3,7 @@ package dev.primacy.agent.lifecycle;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.process.RunningProcesses;
-import dev.primacy.postgres.process.RunningProcesses.Seen;
+import dev.primacy.postgres.process.RunningProcesses.ProcessInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -40,9 +40,9 @@ record ShutdownWait(Stage stage, List<Child> processes, List<String> progress) {
   private static final int MOST_NAMED = 3;
 
   /** A process of the server. */
-  record Child(Seen process, String title) {
+  record Child(ProcessInfo process, String title) {
 
-    static Optional<Child> of(Seen process) {
+    static Optional<Child> of(ProcessInfo process) {
       Matcher title = TITLE.matcher(RunningProcesses.title(process.pid()).strip());
       return title.matches() ? Optional.of(new Child(process, title.group(1))) : Optional.empty();
     }
@@ -65,7 +65,7 @@ record ShutdownWait(Stage stage, List<Child> processes, List<String> progress) {
   static ShutdownWait of(LocalInstance instance, Postmaster postmaster) throws IOException {
     List<Child> all = postmaster.children().stream().flatMap(p -> Child.of(p).stream()).toList();
     Stream<Child> itself =
-        RunningProcesses.see(postmaster.pid()).map(p -> new Child(p, "postmaster")).stream();
+        RunningProcesses.find(postmaster.pid()).map(p -> new Child(p, "postmaster")).stream();
     List<Child> frozen =
         Stream.concat(itself, all.stream()).filter(c -> c.process().state() == 'T').toList();
     if (!frozen.isEmpty()) {
@@ -83,7 +83,7 @@ record ShutdownWait(Stage stage, List<Child> processes, List<String> progress) {
           .filter(c -> c.is("archiver"))
           .flatMap(c -> ProcessHandle.of(c.process().pid()).stream())
           .flatMap(ProcessHandle::descendants)
-          .flatMap(p -> RunningProcesses.see((int) p.pid()).stream())
+          .flatMap(p -> RunningProcesses.find((int) p.pid()).stream())
           .map(RunningProcesses::progress)
           .forEach(progress::add);
       progress.add(

@@ -3,10 +3,10 @@ package dev.primacy.agent.lifecycle;
 import dev.primacy.core.id.Address;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.session.ConnInfo;
-import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.session.ConnInfo;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -47,7 +47,7 @@ public final class UpstreamIpAddress {
    * Follows the name to a new address, but does not interrupt a stream for it. It reads the file,
    * not the loaded setting, so that it never undoes the first half of a detachment.
    */
-  public void keepOn() throws IOException, SQLException {
+  public void refreshIfDue() throws IOException, SQLException {
     if (due != null && !due.hasPassed()) {
       return;
     }
@@ -64,7 +64,7 @@ public final class UpstreamIpAddress {
           new OwnedSettings(instance)
               .put(
                   Map.of(OwnedSettings.PRIMARY_CONNINFO, wanted.text()),
-                  Deadline.in(instance.config().times().look()));
+                  Deadline.in(instance.config().times().observation()));
     }
   }
 }

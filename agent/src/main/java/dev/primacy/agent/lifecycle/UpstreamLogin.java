@@ -4,9 +4,9 @@ import dev.primacy.agent.copy.CopySource;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.BackgroundTask;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -47,7 +47,7 @@ public final class UpstreamLogin {
    *
    * @return why the upstream refused the last login, and what to do, in words for operators
    */
-  public Optional<String> keepOn(Optional<Upstream> upstream) throws IOException {
+  public Optional<String> testIfDue(Optional<Upstream> upstream) throws IOException {
     if (!upstream.equals(tested)) {
       tested = upstream;
       tests.postpone(AFTER_ATTACH);
@@ -72,13 +72,15 @@ public final class UpstreamLogin {
       // Any other failure says nothing about the login: the upstream may be down or busy.
       String state = String.valueOf(e.getSQLState());
       refusal =
-          state.startsWith(REFUSED_LOGIN) ? Optional.of(words(upstream, e)) : Optional.empty();
+          state.startsWith(REFUSED_LOGIN)
+              ? Optional.of(describeRefusal(upstream, e))
+              : Optional.empty();
     } catch (IOException e) {
       refusal = Optional.of("the replication password cannot be read: " + e);
     }
   }
 
-  private String words(Address upstream, SQLException e) {
+  private String describeRefusal(Address upstream, SQLException e) {
     String fix =
         WRONG_PASSWORD.equals(e.getSQLState())
             ? "unless the role has expired, write its password into "

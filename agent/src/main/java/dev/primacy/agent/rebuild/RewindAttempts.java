@@ -14,27 +14,27 @@ final class RewindAttempts {
   private static final int MOST_ERRORS = 3;
 
   // Connection errors, a lack of resources, and a server that starts, stops or is in recovery.
-  private static final Pattern PASSING_STATE = Pattern.compile("(08|53|57)...|55000|25006");
+  private static final Pattern TRANSIENT_STATE = Pattern.compile("(08|53|57)...|55000|25006");
 
   // PostgreSQL's programs have one exit status for all errors, so their words must tell.
-  private static final Pattern PASSING_WORDS =
+  private static final Pattern TRANSIENT_MESSAGE =
       Pattern.compile(
           "connection|could not connect|could not (send|receive) data|SSL SYSCALL|could not translate host|replication stream was terminated|canceling statement");
 
-  private long order;
+  private long currentToken;
   private int errors;
   private volatile boolean failed;
   private volatile boolean givenUp;
 
   void begin(long token) {
-    errors = token == order ? errors : 0;
-    order = token;
+    errors = token == currentToken ? errors : 0;
+    currentToken = token;
     failed = false;
     givenUp = false;
   }
 
-  void failed(boolean passing) {
-    errors += passing ? 0 : 1;
+  void failed(boolean isTransient) {
+    errors += isTransient ? 0 : 1;
     failed = true;
     givenUp = givenUp || errors >= MOST_ERRORS;
   }
@@ -52,13 +52,13 @@ final class RewindAttempts {
     return !givenUp && (hasData ? failed : interrupted);
   }
 
-  static boolean isPassing(SQLException e) {
+  static boolean isTransient(SQLException e) {
     return e instanceof SQLTransientException
-        || PASSING_STATE.matcher(String.valueOf(e.getSQLState())).matches();
+        || TRANSIENT_STATE.matcher(String.valueOf(e.getSQLState())).matches();
   }
 
-  static boolean isPassing(String reason) {
+  static boolean isTransient(String reason) {
     return reason.matches("(?s)pg_(rewind|receivewal) failed.*")
-        && PASSING_WORDS.matcher(reason).find();
+        && TRANSIENT_MESSAGE.matcher(reason).find();
   }
 }

@@ -1,18 +1,18 @@
 package dev.primacy.agent.rebuild;
 
-import dev.primacy.agent.copy.CopySpace;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.primacy.agent.copy.CopySpace;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.DataDirectory;
-import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.wal.HistoryFiles.Fork;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.wal.HistoryFiles.Fork;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
@@ -34,31 +34,31 @@ final class WalQuarantine {
   private static final Pattern NAME = Pattern.compile("\\d+-timeline-\\d+");
 
   private final LocalServerSettings config;
-  private final long order;
+  private final long token;
 
-  WalQuarantine(LocalServerSettings config, long order) {
+  WalQuarantine(LocalServerSettings config, long token) {
     this.config = config;
-    this.order = order;
+    this.token = token;
   }
 
   /** How a file gets into the quarantine. */
-  enum Way {
+  enum TransferMode {
     /** By a hard link, which needs no space. For data that are no longer written to. */
     SHARE,
     /** By a copy. For data that are about to be overwritten in place. */
     COPY
   }
 
-  /** Saves the WAL that {@code directory} has from {@code parting} on. */
-  EffectOutcome keep(DataDirectory directory, Fork parting, Way way, Deadline deadline)
+  /** Saves the WAL that {@code directory} has from {@code divergence} on. */
+  EffectOutcome keep(DataDirectory directory, Fork divergence, TransferMode mode, Deadline deadline)
       throws IOException {
     Path all = ReplacementPaths.of(config).quarantine();
-    Path kept = all.resolve(order + "-timeline-" + parting.timeline());
+    Path kept = all.resolve(token + "-timeline-" + divergence.timeline());
     if (Files.exists(kept)) {
       return EffectOutcome.DONE;
     }
     long segmentBytes = ControlData.of(config, directory, deadline).segmentBytes();
-    List<Path> files = new ArrayList<>(directory.segments().from(parting, segmentBytes));
+    List<Path> files = new ArrayList<>(directory.segments().from(divergence, segmentBytes));
     files.addAll(directory.history().files());
     Path draft = all.resolve("draft");
     DurableFiles.deleteTree(draft);
@@ -66,9 +66,9 @@ final class WalQuarantine {
         draft, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     try {
       for (Path file : files) {
-        bring(file, draft.resolve(file.getFileName()), way);
+        transfer(file, draft.resolve(file.getFileName()), mode);
       }
-      DurableFiles.write(draft.resolve("README"), about(parting));
+      DurableFiles.write(draft.resolve("README"), readme(divergence));
     } catch (IOException e) {
       DurableFiles.deleteTree(draft);
       return EffectOutcome.failed("cannot save the diverged WAL: " + e.getMessage());
@@ -78,8 +78,8 @@ final class WalQuarantine {
     return EffectOutcome.DONE;
   }
 
-  private static void bring(Path file, Path target, Way way) throws IOException {
-    if (way == Way.SHARE && isShared(file, target)) {
+  private static void transfer(Path file, Path target, TransferMode mode) throws IOException {
+    if (mode == TransferMode.SHARE && isShared(file, target)) {
       return;
     }
     if (CopySpace.lacks(DurableFiles.parentOf(target), Files.size(file))) {
@@ -104,14 +104,19 @@ final class WalQuarantine {
     }
   }
 
-  private String about(Fork parting) {
+  private String readme(Fork divergence) {
     return """
     Order %d replaced the data of this node. These files contain the WAL that only this node had,
     from %s on timeline %s. To read it:
 
       pg_waldump -p . -t %s -s %s
     """
-        .formatted(order, parting.lsn(), parting.timeline(), parting.timeline(), parting.lsn());
+        .formatted(
+            token,
+            divergence.lsn(),
+            divergence.timeline(),
+            divergence.timeline(),
+            divergence.lsn());
   }
 
   private static void forgetOlder(Path all) throws IOException {
@@ -121,13 +126,13 @@ final class WalQuarantine {
             all, p -> NAME.matcher(String.valueOf(p.getFileName())).matches())) {
       entries.forEach(kept::add);
     }
-    kept.sort(Comparator.comparingLong(WalQuarantine::order));
+    kept.sort(Comparator.comparingLong(WalQuarantine::token));
     for (Path old : kept.subList(0, Math.max(0, kept.size() - KEPT))) {
       DurableFiles.deleteTree(old);
     }
   }
 
-  private static long order(Path kept) {
+  private static long token(Path kept) {
     String name = String.valueOf(kept.getFileName());
     return Long.parseLong(name.substring(0, name.indexOf('-')));
   }

@@ -38,12 +38,12 @@ final class EffectFailureMessage {
       case StopCleanly _ -> "stop PostgreSQL cleanly";
       case Checkpoint _ -> "run a checkpoint";
       case Detach _ -> "stop receiving WAL from another node";
-      case Attach order -> "follow " + order.upstream().address();
-      case Promote order -> "promote to timeline " + order.timeline();
-      case LoadRule order -> "load the durability rule '" + order.rule().standbyNames() + "'";
-      case WriteMarker order -> "write the epoch marker of epoch " + order.epoch();
-      case Rewind order -> "rewind the data to match " + order.source();
-      case Clone order -> "clone " + order.source();
+      case Attach e -> "follow " + e.upstream().address();
+      case Promote e -> "promote to timeline " + e.timeline();
+      case LoadRule e -> "load the durability rule '" + e.rule().standbyNames() + "'";
+      case WriteMarker e -> "write the epoch marker of epoch " + e.epoch();
+      case Rewind e -> "rewind the data to match " + e.source();
+      case Clone e -> "clone " + e.source();
     };
   }
 }

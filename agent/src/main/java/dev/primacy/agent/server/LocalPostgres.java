@@ -1,30 +1,29 @@
 package dev.primacy.agent.server;
 
-import dev.primacy.agent.lifecycle.ServerLogRotation;
-import dev.primacy.agent.lifecycle.UpstreamLogin;
-import dev.primacy.agent.lifecycle.Promoting;
-import dev.primacy.agent.lifecycle.InterruptedPromotion;
-import dev.primacy.agent.settings.WalRetention;
 import dev.primacy.agent.copy.CloneSlots;
 import dev.primacy.agent.lifecycle.ClosedStandbyPromotion;
-import dev.primacy.agent.settings.ChangedBack;
-import dev.primacy.agent.settings.OwnedSettingsWatch;
-import dev.primacy.agent.settings.HostSettingsWatch;
-import dev.primacy.agent.lifecycle.SplitRecord;
-import dev.primacy.agent.rebuild.Rebuilding;
-import dev.primacy.agent.lifecycle.BlockedReplay;
-import dev.primacy.agent.lifecycle.HangingShutdown;
-import dev.primacy.agent.settings.CatalogWatch;
-import dev.primacy.agent.settings.DurabilityRuleLoading;
-import dev.primacy.agent.lifecycle.Attaching;
+import dev.primacy.agent.lifecycle.ClusterBootstrapper;
+import dev.primacy.agent.lifecycle.IncompleteWalRecordRemover;
+import dev.primacy.agent.lifecycle.InterruptedPromotion;
+import dev.primacy.agent.lifecycle.ReplayUnblocker;
 import dev.primacy.agent.lifecycle.ServerLogExcerpt;
-import dev.primacy.agent.lifecycle.Bootstrapping;
+import dev.primacy.agent.lifecycle.ServerLogRotation;
+import dev.primacy.agent.lifecycle.ServerStarter;
+import dev.primacy.agent.lifecycle.ServerStopper;
+import dev.primacy.agent.lifecycle.ShutdownSupervisor;
+import dev.primacy.agent.lifecycle.StandbyAttacher;
+import dev.primacy.agent.lifecycle.StandbyPromoter;
 import dev.primacy.agent.lifecycle.UpstreamIpAddress;
-import dev.primacy.agent.lifecycle.Starting;
+import dev.primacy.agent.lifecycle.UpstreamLogin;
+import dev.primacy.agent.rebuild.StandbyRebuilder;
+import dev.primacy.agent.settings.CatalogReconciler;
+import dev.primacy.agent.settings.DurabilityRuleLoader;
+import dev.primacy.agent.settings.HostSettingsWatch;
+import dev.primacy.agent.settings.OwnedSettingsWatch;
+import dev.primacy.agent.settings.RevertedSettings;
+import dev.primacy.agent.settings.WalRetention;
 import dev.primacy.api.v1.Copying;
 import dev.primacy.api.v1.ServerDetails;
-import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.wal.Position;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Checkpoint;
@@ -42,21 +41,22 @@ import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.node.LongRunningEffects;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.fencing.Detaching;
-import dev.primacy.agent.lifecycle.Stopping;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.fencing.StandbyDetacher;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.monitor.LocalFactsCollector;
-import dev.primacy.monitor.WalEnd;
+import dev.primacy.monitor.WalEndFinder;
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.session.Checkpoints;
-import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.process.Postmaster;
-import dev.primacy.postgres.session.ServerState;
 import dev.primacy.postgres.ServerStateLock;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.session.Checkpoints;
+import dev.primacy.postgres.session.ServerState;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -73,29 +73,29 @@ import org.slf4j.LoggerFactory;
  */
 public final class LocalPostgres implements LocalServer, AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(LocalPostgres.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(LocalPostgres.class);
 
   private final LocalServerSettings config;
   private final LocalInstance instance;
-  private final IncarnationObservations notes = new IncarnationObservations();
+  private final IncarnationObservations observations = new IncarnationObservations();
   private final EpochMarkerTable marker;
   private final Checkpoints checkpoints;
-  private final LocalFactsCollector look;
-  private final ChangedBack changedBack = new ChangedBack();
+  private final LocalFactsCollector collector;
+  private final RevertedSettings reverted = new RevertedSettings();
   private final OwnedSettingsWatch settings;
 
   private final WalRetention retention;
-  private final BlockedReplay blockedReplay;
-  private final SplitRecord splitRecord;
+  private final ReplayUnblocker replayUnblocker;
+  private final IncompleteWalRecordRemover incompleteRecord;
   private final HostSettingsWatch hostSettings;
-  private final CatalogWatch catalog;
+  private final CatalogReconciler catalog;
   private final UpstreamLogin login;
   private final UpstreamIpAddress ipAddress;
-  private final ServerLogRotation log;
+  private final ServerLogRotation serverLog;
   private final CloneSlots cloneSlots;
-  private final Rebuilding rebuilding;
-  private final Promoting promoting;
-  private Optional<HangingShutdown> shutdown = Optional.empty();
+  private final StandbyRebuilder rebuilder;
+  private final StandbyPromoter promoter;
+  private Optional<ShutdownSupervisor> shutdown = Optional.empty();
   private volatile long askedToStop; // an incarnation
   private volatile Optional<Copying> copying = Optional.empty();
   private volatile ServerDetails details = ServerDetails.getDefaultInstance();
@@ -128,46 +128,50 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     this.instance = new LocalInstance(config);
     this.marker = new EpochMarkerTable(instance);
     this.cloneSlots = new CloneSlots(config);
-    this.rebuilding =
-        new Rebuilding(instance, notes, cloneSlots, done -> copying = Optional.of(done));
-    this.promoting = new Promoting(instance);
+    this.rebuilder =
+        new StandbyRebuilder(
+            instance, observations, cloneSlots, done -> copying = Optional.of(done));
+    this.promoter = new StandbyPromoter(instance);
     this.checkpoints = new Checkpoints(config);
-    this.settings = new OwnedSettingsWatch(instance, notes, changedBack);
-    this.hostSettings = new HostSettingsWatch(instance, changedBack);
-    this.catalog = new CatalogWatch(config, marker);
+    this.settings = new OwnedSettingsWatch(instance, observations, reverted);
+    this.hostSettings = new HostSettingsWatch(instance, reverted);
+    this.catalog = new CatalogReconciler(config, marker);
     this.retention = new WalRetention(instance);
-    this.blockedReplay = new BlockedReplay(instance, acknowledges);
-    this.splitRecord = new SplitRecord(instance);
+    this.replayUnblocker = new ReplayUnblocker(instance, acknowledges);
+    this.incompleteRecord = new IncompleteWalRecordRemover(instance);
     this.login = new UpstreamLogin(config);
     this.ipAddress = new UpstreamIpAddress(instance, names);
-    this.log = new ServerLogRotation(config.serverLog());
-    this.look =
-        new LocalFactsCollector(instance, notes, marker, checkpoints, onServerEnd, committed);
+    this.serverLog = new ServerLogRotation(config.serverLog());
+    this.collector =
+        new LocalFactsCollector(
+            instance, observations, marker, checkpoints, onServerEnd, committed);
   }
 
   @Override
-  public LocalFacts look() {
-    ServerStateLock turn = instance.turn();
-    turn.lock();
+  public LocalFacts observe() {
+    ServerStateLock lock = instance.lock();
+    lock.lock();
     try {
-      instance.beginLook(turn.isEffectWaiting());
+      instance.beginObservation(lock.isEffectWaiting());
       Optional<String> failure = trouble;
-      LocalFacts seen = look.now();
-      LocalFacts facts = rebuilding.tell(failure.map(seen::withTrouble).orElse(seen));
-      if (!turn.isEffectWaiting() && facts.token().isPresent()) {
-        facts = withShutdown(kept(facts));
+      LocalFacts seen = collector.collect();
+      LocalFacts facts = rebuilder.addRewindState(failure.map(seen::withTrouble).orElse(seen));
+      if (!lock.isEffectWaiting() && facts.token().isPresent()) {
+        facts = withShutdown(maintain(facts));
       }
-      ServerDetails.Builder found = look.details().toBuilder();
+      ServerDetails.Builder found = collector.details().toBuilder();
       copying.ifPresent(found::setCopying);
       details = found.addAllFindings(hostSettings.findings(facts)).build();
       return hostSettings.withLimits(facts);
     } finally {
-      instance.endLook();
-      turn.unlock();
+      instance.endObservation();
+      lock.unlock();
     }
   }
 
-  /** Returns what the last observation has found only for operators. May be called from any thread. */
+  /**
+   * Returns what the last observation has found only for operators. May be called from any thread.
+   */
   public ServerDetails details() {
     return details;
   }
@@ -176,32 +180,32 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    * Restores the settings that protect commits, and reports other changes. Called only when no
    * effect is in progress and the data belong to this node.
    */
-  private LocalFacts kept(LocalFacts facts) {
+  private LocalFacts maintain(LocalFacts facts) {
     try {
-      log.keepOn();
+      serverLog.rotateIfNeeded();
       Optional<String> found = Optional.empty();
       switch (facts.server()) {
-        case ObservedServer.Down _ -> settings.keepDown();
+        case ObservedServer.Down _ -> settings.ensureStandbyStart();
         case ObservedServer.Standby _ when closedEnd().isPresent() -> {}
         case ObservedServer.Standby standby -> {
-          cloneSlots.keepOn(standby.end().lsn());
-          settings.keep(standby);
+          cloneSlots.releaseIfDue(standby.end().lsn());
+          settings.revertChanges(standby);
           retention.end();
-          blockedReplay.keepOn(standby);
-          ipAddress.keepOn();
-          splitRecord.keepOn(standby);
-          found = login.keepOn(standby.upstream());
-          hostSettings.keep(facts);
+          replayUnblocker.unblockIfNeeded(standby);
+          ipAddress.refreshIfDue();
+          incompleteRecord.removeIfNeeded(standby);
+          found = login.testIfDue(standby.upstream());
+          hostSettings.reconcile(facts);
         }
         case ObservedServer.Primary primary -> {
-          cloneSlots.keepOn(primary.flushed());
-          settings.keep(primary);
-          retention.keepOn(primary);
-          for (ServerState.Sender stale : look.mayCountTwice()) {
-            DurabilityRuleLoading.end(instance.session(), stale.pid());
+          cloneSlots.releaseIfDue(primary.flushed());
+          settings.revertChanges(primary);
+          retention.adjust(primary);
+          for (ServerState.Sender stale : collector.mayCountTwice()) {
+            DurabilityRuleLoader.end(instance.session(), stale.pid());
           }
-          found = catalog.keepOn(notes.life());
-          hostSettings.keep(facts);
+          found = catalog.checkIfDue(observations.incarnation());
+          hostSettings.reconcile(facts);
         }
         case ObservedServer.Unresponsive _ -> {}
         case ObservedServer.Absent _ -> stopVoidServer();
@@ -216,32 +220,32 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   /** Notices a shutdown, helps it to its end, and reports it until the next start. */
   private LocalFacts withShutdown(LocalFacts facts) {
-    long life = facts.incarnation();
-    if (life != 0 && shutdown.filter(s -> s.incarnation() == life).isEmpty()) {
-      boolean asked = askedToStop == life; // a frozen postmaster would not say so
+    long incarnation = facts.incarnation();
+    if (incarnation != 0 && shutdown.filter(s -> s.incarnation() == incarnation).isEmpty()) {
+      boolean asked = askedToStop == incarnation; // a frozen postmaster would not say so
       try {
         shutdown =
             instance
                 .recentPostmaster()
                 .filter(p -> asked || p.status().equals("stopping"))
-                .map(p -> new HangingShutdown(instance, p, asked, look.goneStandbys()));
+                .map(p -> new ShutdownSupervisor(instance, p, asked, collector.goneStandbys()));
       } catch (IOException e) {
         return facts.withTrouble("cannot read postmaster.pid: " + e.getMessage());
       }
     }
-    return shutdown.map(s -> s.keepOn(facts)).orElse(facts);
+    return shutdown.map(s -> s.advance(facts)).orElse(facts);
   }
 
   /** Stops a server whose data no longer count. No order would, because it is reported absent. */
   private void stopVoidServer() throws IOException, SQLException {
     if (!instance.hasEnded()) {
-      EffectOutcome _ = new Stopping(instance).run(Deadline.in(config.times().effect()));
+      EffectOutcome _ = new ServerStopper(instance).run(Deadline.in(config.times().effect()));
     }
   }
 
   /**
-   * Takes over the parameters and client rules of a changed configuration. The next observation brings
-   * them to the running server, without a restart. May be called from any thread.
+   * Takes over the parameters and client rules of a changed configuration. The next observation
+   * brings them to the running server, without a restart. May be called from any thread.
    */
   public void reconfigure(LocalServerSettings changed) {
     hostSettings.refuse(Optional.empty());
@@ -250,7 +254,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   /** Takes over a changed tag {@code acknowledge}. May be called from any thread. */
   public void mayAcknowledge(boolean may) {
-    blockedReplay.mayAcknowledge(may);
+    replayUnblocker.mayAcknowledge(may);
   }
 
   /**
@@ -263,7 +267,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   @Override
   public void giveUp() {
-    instance.turn().giveUp();
+    instance.lock().giveUp();
   }
 
   /**
@@ -271,7 +275,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    * {@link Stop} completes it. May be called from any thread.
    */
   public void quit() {
-    new Stopping(instance).quit();
+    new ServerStopper(instance).quit();
   }
 
   /**
@@ -279,7 +283,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    * May be called from any thread.
    */
   public boolean endCleanly(long incarnation) {
-    boolean begun = new Stopping(instance).endCleanly(incarnation);
+    boolean begun = new ServerStopper(instance).endCleanly(incarnation);
     if (begun) {
       askedToStop = incarnation;
     }
@@ -288,7 +292,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   @Override
   public boolean perform(LocalEffect effect) {
-    instance.turn().begin();
+    instance.lock().begin();
     EffectOutcome outcome = attempt(effect);
     Optional<String> before = trouble;
     trouble =
@@ -298,7 +302,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
               Optional.of(EffectFailureMessage.failure(effect, failed.reason()));
         };
     if (!trouble.equals(before)) {
-      trouble.ifPresent(words -> LOG.warn("{}", words));
+      trouble.ifPresent(message -> LOGGER.warn("{}", message));
     }
     return outcome instanceof EffectOutcome.Done;
   }
@@ -306,9 +310,9 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private EffectOutcome attempt(LocalEffect effect) {
     Duration time = timeFor(effect);
     Deadline deadline =
-        LongRunningEffects.is(effect) ? instance.turn().deadline(time) : Deadline.in(time);
+        LongRunningEffects.is(effect) ? instance.lock().deadline(time) : Deadline.in(time);
     try {
-      return instance.turn().effect(() -> carryOutAlone(effect, deadline));
+      return instance.lock().effect(() -> carryOutLocked(effect, deadline));
     } catch (IOException | SQLException e) {
       return EffectOutcome.failed(String.valueOf(e.getMessage()));
     } finally {
@@ -330,89 +334,92 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    * Returns the time limit for single answers during an effect. A copy takes hours, but its queries
    * must not, because observations wait for them.
    */
-  private Duration answerFor(LocalEffect effect) {
+  private Duration queryTimeoutFor(LocalEffect effect) {
     return effect instanceof CreateDatabaseCluster ? timeFor(effect) : config.times().effect();
   }
 
-  private EffectOutcome carryOutAlone(LocalEffect effect, Deadline deadline)
+  private EffectOutcome carryOutLocked(LocalEffect effect, Deadline deadline)
       throws IOException, SQLException {
-    instance.answerWithin(answerFor(effect));
+    instance.setQueryTimeout(queryTimeoutFor(effect));
     try {
-      noticeLife();
+      refreshIncarnation();
       return carryOut(effect, deadline);
     } finally {
-      instance.answerWithin(config.times().look());
-      instance.endAside();
+      instance.setQueryTimeout(config.times().observation());
+      instance.closeSpareSession();
     }
   }
 
   private EffectOutcome carryOut(LocalEffect effect, Deadline deadline)
       throws IOException, SQLException {
     return switch (effect) {
-      case CreateDatabaseCluster order ->
-          new Bootstrapping(instance, notes).run(order.token(), deadline);
+      case CreateDatabaseCluster step ->
+          new ClusterBootstrapper(instance, observations).run(step.token(), deadline);
       case StartDetached _ -> start(deadline);
-      case Stop _ -> new Stopping(instance).run(deadline);
+      case Stop _ -> new ServerStopper(instance).run(deadline);
       case StopCleanly _ -> {
-        askedToStop = notes.life();
-        yield new Stopping(instance).beginCleanly();
+        askedToStop = observations.incarnation();
+        yield new ServerStopper(instance).beginCleanly();
       }
-      case Checkpoint order -> checkpoints.begin(order.number(), notes.life());
-      case Detach _ -> new Detaching(instance, notes).run(deadline);
-      case Attach order -> new Attaching(instance, ipAddress).run(order, notes, deadline);
-      case Promote order -> promote(order, deadline);
-      case LoadRule order -> load(order, deadline);
-      case WriteMarker order -> mark(order);
-      case Rewind order -> rebuilding.rewind(order, deadline);
-      case Clone order -> rebuilding.clone(order, deadline);
+      case Checkpoint step -> checkpoints.begin(step.number(), observations.incarnation());
+      case Detach _ -> new StandbyDetacher(instance, observations).run(deadline);
+      case Attach step ->
+          new StandbyAttacher(instance, ipAddress).run(step, observations, deadline);
+      case Promote step -> promote(step, deadline);
+      case LoadRule step -> load(step, deadline);
+      case WriteMarker step -> mark(step);
+      case Rewind step -> rebuilder.rewind(step, deadline);
+      case Clone step -> rebuilder.clone(step, deadline);
     };
   }
 
   /**
-   * A start whose postmaster runs has not failed: recovery may take hours, and observations show its end.
+   * A start whose postmaster runs has not failed: recovery may take hours, and observations show
+   * its end.
    */
   private EffectOutcome start(Deadline deadline) throws IOException, SQLException {
-    EffectOutcome started = new Starting(instance, notes).detached(deadline);
+    EffectOutcome started = new ServerStarter(instance, observations).detached(deadline);
     return instance.postmaster().filter(Postmaster::isStarting).isPresent()
         ? EffectOutcome.DONE
         : started;
   }
 
-  private void noticeLife() throws IOException {
-    notes.turnTo(instance.postmaster().map(Postmaster::incarnation).orElse(0L));
+  private void refreshIncarnation() throws IOException {
+    observations.resetIfNew(instance.postmaster().map(Postmaster::incarnation).orElse(0L));
   }
 
-  private EffectOutcome promote(Promote order, Deadline deadline) throws IOException, SQLException {
-    if (notes.proven().filter(p -> p.number() == order.number()).isPresent()) {
+  private EffectOutcome promote(Promote step, Deadline deadline) throws IOException, SQLException {
+    if (observations.proven().filter(p -> p.number() == step.number()).isPresent()) {
       return EffectOutcome.DONE;
     }
     catalog.postpone();
-    ServerLogExcerpt log = ServerLogExcerpt.begin(config);
+    ServerLogExcerpt serverLog = ServerLogExcerpt.begin(config);
     try {
       return new InterruptedPromotion(instance)
-          .checkBeforePromotion(order.timeline(), finalEnd(), deadline)
-          .then(() -> promoteNow(order, deadline));
+          .checkBeforePromotion(step.timeline(), finalEnd(), deadline)
+          .then(() -> promoteNow(step, deadline));
     } catch (SQLException e) {
-      return EffectOutcome.failed("PostgreSQL ended: " + log.failedRecovery().orElseThrow(() -> e));
+      return EffectOutcome.failed(
+          "PostgreSQL ended: " + serverLog.failedRecovery().orElseThrow(() -> e));
     }
   }
 
-  private EffectOutcome promoteNow(Promote order, Deadline deadline)
+  private EffectOutcome promoteNow(Promote step, Deadline deadline)
       throws IOException, SQLException {
     Optional<Position> closedEnd = closedEnd();
     if (closedEnd.isPresent()) {
-      return new ClosedStandbyPromotion(instance).run(order, closedEnd.get(), deadline);
+      return new ClosedStandbyPromotion(instance).run(step, closedEnd.get(), deadline);
     }
-    boolean waiting = promoting.state().inRecovery();
-    EffectOutcome promoted = promoting.run(order, deadline);
+    boolean waiting = promoter.state().inRecovery();
+    EffectOutcome promoted = promoter.run(step, deadline);
     // If the server was a primary already, the rule that its processes use is unknown. A later
     // LoadRule proves it.
     if (waiting && promoted instanceof EffectOutcome.Done) {
       // The rule was set in recovery and read back, so each process that started since then uses
       // it.
-      Lsn barrier = WalEnd.flushed(instance.directory(), promoting.state());
-      notes.loaded(new IncarnationObservations.Proven(order.number(), order.rule(), barrier));
-      new DurabilityRuleLoading(instance).noteProven(order.rule());
+      Lsn barrier = WalEndFinder.flushed(instance.directory(), promoter.state());
+      observations.loaded(new IncarnationObservations.Proven(step.number(), step.rule(), barrier));
+      new DurabilityRuleLoader(instance).noteProven(step.rule());
     }
     return promoted;
   }
@@ -422,48 +429,50 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     if (closedEnd().isPresent()) {
       return closedEnd();
     }
-    ServerState state = promoting.state();
-    Optional<Lsn> end = state.inRecovery() ? notes.settledEnd(state) : Optional.empty();
-    return end.isEmpty() ? Optional.empty() : WalEnd.at(instance.directory(), end.get(), state);
+    ServerState state = promoter.state();
+    Optional<Lsn> end = state.inRecovery() ? observations.settledEnd(state) : Optional.empty();
+    return end.isEmpty()
+        ? Optional.empty()
+        : WalEndFinder.at(instance.directory(), end.get(), state);
   }
 
   /** Returns the WAL end of a standby that lets nobody in; empty if the server is another one. */
   private Optional<Position> closedEnd() throws IOException {
-    return instance.recentPostmaster().flatMap(notes::closedEnd);
+    return instance.recentPostmaster().flatMap(observations::closedEnd);
   }
 
-  private EffectOutcome load(LoadRule order, Deadline deadline) throws IOException, SQLException {
+  private EffectOutcome load(LoadRule step, Deadline deadline) throws IOException, SQLException {
     // If somebody else has changed the setting, it is unknown which rule each process uses.
     String current = instance.state().settings().standbyNames();
     Optional<IncarnationObservations.Proven> known =
-        notes.proven().filter(p -> p.rule().standbyNames().equals(current));
-    if (known.filter(p -> p.number() == order.number()).isPresent()) {
+        observations.proven().filter(p -> p.rule().standbyNames().equals(current));
+    if (known.filter(p -> p.number() == step.number()).isPresent()) {
       return EffectOutcome.DONE;
     }
-    notes.loading();
-    DurabilityRuleLoading.Result result =
-        new DurabilityRuleLoading(instance)
-            .run(order.rule(), known.map(IncarnationObservations.Proven::rule), deadline);
+    observations.loading();
+    DurabilityRuleLoader.Result result =
+        new DurabilityRuleLoader(instance)
+            .run(step.rule(), known.map(IncarnationObservations.Proven::rule), deadline);
     if (result.outcome() instanceof EffectOutcome.Done) {
-      notes.loaded(
-          new IncarnationObservations.Proven(order.number(), order.rule(), result.barrier()));
+      observations.loaded(
+          new IncarnationObservations.Proven(step.number(), step.rule(), result.barrier()));
     }
     return result.outcome();
   }
 
-  private EffectOutcome mark(WriteMarker order) throws IOException, SQLException {
-    if (notes.proven().isEmpty()) {
+  private EffectOutcome mark(WriteMarker step) throws IOException, SQLException {
+    if (observations.proven().isEmpty()) {
       return EffectOutcome.failed("the server has not loaded its durability rule yet");
     }
     return instance.state().inRecovery()
         ? EffectOutcome.failed("the server runs as a standby")
-        : marker.begin(order, notes.life());
+        : marker.begin(step, observations.incarnation());
   }
 
   /** Closes the sessions and the watch. The server keeps running. */
   @Override
   public void close() {
-    look.close();
+    collector.close();
     catalog.close();
     marker.close();
     checkpoints.close();

@@ -1,8 +1,8 @@
 package dev.primacy.agent.settings;
 
-import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.agent.copy.CopySource;
 import dev.primacy.postgres.EpochMarkerTable;
+import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.postgres.session.SqlText;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;

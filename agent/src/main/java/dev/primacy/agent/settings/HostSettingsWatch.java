@@ -6,14 +6,14 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_HOST_FILE
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.os.Deadline;
+import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.ClientRulesFile;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.config.DebianCluster;
 import dev.primacy.postgres.config.HostOwnedFiles;
-import dev.primacy.postgres.process.Libc;
-import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.config.SettingsReview;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -46,18 +46,18 @@ public final class HostSettingsWatch {
       """;
 
   private final LocalInstance instance;
-  private final ChangedBack changedBack;
+  private final RevertedSettings reverted;
   private final ClientRulesFile rules = new ClientRulesFile();
   private SortedMap<String, Long> limits = new TreeMap<>();
   private List<ServerFinding> reviewed = List.of();
-  private long knownOf;
+  private long reviewedIncarnation;
   private @Nullable LocalServerSettings loaded;
   private Deadline next = Deadline.in(Duration.ZERO);
   private volatile Optional<String> refused = Optional.empty();
 
-  public HostSettingsWatch(LocalInstance instance, ChangedBack changedBack) {
+  public HostSettingsWatch(LocalInstance instance, RevertedSettings reverted) {
     this.instance = instance;
-    this.changedBack = changedBack;
+    this.reverted = reverted;
   }
 
   /**
@@ -71,16 +71,16 @@ public final class HostSettingsWatch {
   }
 
   /** Brings the running server up to date from time to time, and reviews it. */
-  public void keep(LocalFacts facts) throws SQLException, IOException {
+  public void reconcile(LocalFacts facts) throws SQLException, IOException {
     LocalServerSettings wanted = instance.config();
-    if (next.hasPassed() || !wanted.equals(loaded) || knownOf != facts.incarnation()) {
+    if (next.hasPassed() || !wanted.equals(loaded) || reviewedIncarnation != facts.incarnation()) {
       next = Deadline.in(INTERVAL);
       if (load(wanted)) {
         next = Deadline.in(AFTER_RELOAD);
       }
       review(wanted);
       loaded = wanted;
-      knownOf = facts.incarnation();
+      reviewedIncarnation = facts.incarnation();
     }
   }
 
@@ -118,7 +118,7 @@ public final class HostSettingsWatch {
 
   /** Whether the server still is the one that was last reviewed. */
   private boolean isReviewed(LocalFacts facts) {
-    return knownOf != 0 && knownOf == facts.incarnation();
+    return reviewedIncarnation != 0 && reviewedIncarnation == facts.incarnation();
   }
 
   public LocalFacts withLimits(LocalFacts facts) {
@@ -130,7 +130,7 @@ public final class HostSettingsWatch {
       return List.of();
     }
     List<ServerFinding> findings = new ArrayList<>(reviewed);
-    findings.addAll(changedBack.findings());
+    findings.addAll(reverted.findings());
     refused
         .map(problem ->
             ServerFinding.newBuilder()

@@ -4,10 +4,10 @@ import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.datadir.AutoConf;
-import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,18 +21,18 @@ import org.jspecify.annotations.Nullable;
 public final class OwnedSettingsWatch {
 
   private final LocalInstance instance;
-  private final IncarnationObservations notes;
-  private final ChangedBack changedBack;
+  private final IncarnationObservations observations;
+  private final RevertedSettings reverted;
   private @Nullable Checked checked;
 
   /** The file as it was at the last check, and for which role the settings were right then. */
   private record Checked(FileTime changed, boolean asStandby) {}
 
   public OwnedSettingsWatch(
-      LocalInstance instance, IncarnationObservations notes, ChangedBack changedBack) {
+      LocalInstance instance, IncarnationObservations observations, RevertedSettings reverted) {
     this.instance = instance;
-    this.notes = notes;
-    this.changedBack = changedBack;
+    this.observations = observations;
+    this.reverted = reverted;
   }
 
   /**
@@ -40,7 +40,7 @@ public final class OwnedSettingsWatch {
    * already have loaded the changed rule, so its proof is dropped. The agent then loads the ordered
    * rule again.
    */
-  public void keep(ObservedServer server) throws SQLException, IOException {
+  public void revertChanges(ObservedServer server) throws SQLException, IOException {
     // A former primary that somebody has started again still has its durability rule, although
     // nobody has changed the file.
     Checked now = new Checked(lastChange(), server instanceof ObservedServer.Standby);
@@ -52,15 +52,16 @@ public final class OwnedSettingsWatch {
     wanted.forEach((name, value) ->
         file.value(name)
             .filter(byHand -> !byHand.equals(value))
-            .ifPresent(byHand -> changedBack.add(name, value, byHand)));
+            .ifPresent(byHand -> reverted.add(name, value, byHand)));
     if (now.asStandby()) {
       wanted.put(OwnedSettings.STANDBY_NAMES, DurabilityRule.SENTINEL);
-    } else if (notes.proven().filter(p -> !says(file, p.rule())).isPresent()) {
-      notes.loading();
+    } else if (observations.proven().filter(p -> !contains(file, p.rule())).isPresent()) {
+      observations.loading();
     }
-    if (!wanted.entrySet().stream().allMatch(s -> says(file, s))) {
+    if (!wanted.entrySet().stream().allMatch(s -> contains(file, s))) {
       EffectOutcome _ =
-          new OwnedSettings(instance).put(wanted, Deadline.in(instance.config().times().look()));
+          new OwnedSettings(instance)
+              .put(wanted, Deadline.in(instance.config().times().observation()));
     }
     checked = now; // not the current time: the file may have changed since
   }
@@ -71,7 +72,7 @@ public final class OwnedSettingsWatch {
    * continue on the old timeline. The sentinel rule ensures that after a promotion by hand no
    * commit is acknowledged.
    */
-  public void keepDown() throws IOException {
+  public void ensureStandbyStart() throws IOException {
     instance.directory().putStandbySignal();
     new OwnedSettings(instance).write(Map.of(OwnedSettings.STANDBY_NAMES, DurabilityRule.SENTINEL));
   }
@@ -81,11 +82,11 @@ public final class OwnedSettingsWatch {
     return Files.exists(file) ? Files.getLastModifiedTime(file) : FileTime.fromMillis(0);
   }
 
-  private static boolean says(AutoConf file, DurabilityRule rule) {
-    return says(file, Map.entry(OwnedSettings.STANDBY_NAMES, rule.standbyNames()));
+  private static boolean contains(AutoConf file, DurabilityRule rule) {
+    return contains(file, Map.entry(OwnedSettings.STANDBY_NAMES, rule.standbyNames()));
   }
 
-  private static boolean says(AutoConf file, Map.Entry<String, String> setting) {
+  private static boolean contains(AutoConf file, Map.Entry<String, String> setting) {
     return file.value(setting.getKey()).filter(setting.getValue()::equals).isPresent();
   }
 }

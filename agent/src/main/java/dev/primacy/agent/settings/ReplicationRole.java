@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ReplicationRole {
 
-  private static final Logger LOG = LoggerFactory.getLogger(ReplicationRole.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(ReplicationRole.class);
   private static final String FOUND =
       """
       select rolreplication, coalesce(rolpassword, ''),
@@ -84,7 +84,7 @@ final class ReplicationRole {
             "\\password " + role);
       }
       new CatalogObjects(session).setPassword(name, password);
-      LOG.info("the role {} got the new password in {}", name, file);
+      LOGGER.info("the role {} got the new password in {}", name, file);
     }
     isNewFile = false;
     if (!found.replicates()) {

@@ -1,8 +1,8 @@
 package dev.primacy.agent.settings;
 
-import dev.primacy.agent.copy.CloneSlots;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREAD_SLOT;
 
+import dev.primacy.agent.copy.CloneSlots;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package dev.primacy.agent.settings;
 
 import dev.primacy.agent.copy.CopySpace;
-import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import java.io.IOException;
@@ -20,18 +20,19 @@ import java.util.regex.Pattern;
 public final class WalRetention {
 
   private static final Duration LONGEST_ABSENCE = Duration.ofHours(1);
-  private static final Duration BEFORE_LESS = Duration.ofMinutes(10);
+  private static final Duration SHRINK_DELAY = Duration.ofMinutes(10);
   private static final long GIGABYTE = 1L << 30;
   private static final long SPARE = 4 * GIGABYTE;
-  private static final long MUCH = GIGABYTE / 4; // a quarter of what a primary always keeps
+  private static final long LAG_THRESHOLD =
+      GIGABYTE / 4; // a quarter of what a primary always keeps
   private static final Pattern STANDBY = Pattern.compile("(.+)_\\d+"); // the name of a grant
 
-  private record Seen(Lsn flushed, Deadline counts) {}
+  private record StandbyPosition(Lsn flushed, Deadline expiry) {}
 
   private final LocalInstance instance;
-  private final SortedMap<String, Seen> standbys = new TreeMap<>();
+  private final SortedMap<String, StandbyPosition> standbys = new TreeMap<>();
   private long gigabytes;
-  private Deadline lessAt = Deadline.in(Duration.ZERO);
+  private Deadline shrinkAt = Deadline.in(Duration.ZERO);
 
   public WalRetention(LocalInstance instance) {
     this.instance = instance;
@@ -46,23 +47,24 @@ public final class WalRetention {
     }
   }
 
-  public void keepOn(ObservedServer.Primary primary) throws IOException {
+  public void adjust(ObservedServer.Primary primary) throws IOException {
     for (ObservedServer.Walsender walsender : primary.walsenders()) {
       Matcher name = STANDBY.matcher(walsender.applicationName());
       if (name.matches() && !walsender.flushed().equals(Lsn.ZERO)) {
-        standbys.put(name.group(1), new Seen(walsender.flushed(), Deadline.in(LONGEST_ABSENCE)));
+        standbys.put(
+            name.group(1), new StandbyPosition(walsender.flushed(), Deadline.in(LONGEST_ABSENCE)));
       }
     }
     standbys
         .values()
         .removeIf(
-            seen -> seen.counts().hasPassed() || seen.flushed().isBefore(primary.oldestWal()));
+            seen -> seen.expiry().hasPassed() || seen.flushed().isBefore(primary.oldestWal()));
     long behind =
         standbys.values().stream()
             .mapToLong(seen -> primary.flushed().bytesSince(seen.flushed()))
             .max()
             .orElse(0);
-    if (behind < MUCH && gigabytes == 0) {
+    if (behind < LAG_THRESHOLD && gigabytes == 0) {
       return;
     }
     long present = primary.flushed().bytesSince(primary.oldestWal());
@@ -70,9 +72,9 @@ public final class WalRetention {
     long room = CopySpace.room(instance.directory().wal()) - SPARE;
     long wanted = wanted(behind, present, room);
     if (wanted >= gigabytes) {
-      lessAt = Deadline.in(BEFORE_LESS);
+      shrinkAt = Deadline.in(SHRINK_DELAY);
     }
-    if (wanted > gigabytes || (wanted < gigabytes && (lessAt.hasPassed() || room < 0))) {
+    if (wanted > gigabytes || (wanted < gigabytes && (shrinkAt.hasPassed() || room < 0))) {
       gigabytes = wanted;
       instance.keepWal(gigabytes);
     }
@@ -86,7 +88,7 @@ public final class WalRetention {
    * @param room how much more the disk may get, in bytes; negative if it has too much already
    */
   static long wanted(long behind, long present, long room) {
-    if (behind < MUCH) {
+    if (behind < LAG_THRESHOLD) {
       return 0;
     }
     long fits = 4 * Long.highestOneBit(1 + behind / GIGABYTE);

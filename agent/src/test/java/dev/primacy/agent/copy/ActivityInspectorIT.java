@@ -1,10 +1,10 @@
 package dev.primacy.agent.copy;
 
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.TestServer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.agent.server.OrdinaryUser;
+import dev.primacy.agent.server.TestCluster;
+import dev.primacy.agent.server.TestServer;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.monitor.ActivityInspector;
@@ -66,7 +66,7 @@ class ActivityInspectorIT {
   }
 
   @Test
-  void whoeverCannotBeAskedIsToldOfInTime() throws Exception {
+  void anUnreachableServerIsReportedInTime() throws Exception {
     a.signalAll(Libc.SIGSTOP);
     try {
       long began = System.nanoTime();

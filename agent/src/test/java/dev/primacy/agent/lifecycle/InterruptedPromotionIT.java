@@ -1,16 +1,12 @@
 package dev.primacy.agent.lifecycle;
 
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.DivergedServers;
-import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.TestServer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.agent.server.DivergedServers;
+import dev.primacy.agent.server.OrdinaryUser;
+import dev.primacy.agent.server.TestCluster;
+import dev.primacy.agent.server.TestServer;
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.wal.Lineage;
-import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.Promote;
@@ -18,11 +14,15 @@ import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.postgres.wal.HistoryFiles;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
+import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.process.RunningProcesses;
-import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.wal.HistoryFiles;
 import dev.primacy.postgres.wal.WholeRecords;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -123,7 +123,7 @@ class InterruptedPromotionIT {
 
   /** All timelines begin in one segment, which each promotion renames to {@code .partial}. */
   @Test
-  void primariesThatFailBeforeTheirFirstCheckpointAreRewoundInTurn() throws Exception {
+  void primariesThatFailBeforeTheirFirstCheckpointAreEachRewound() throws Exception {
     failEarly(b, DEAD);
     a.does(promotion(NEXT));
     b.does(new Rewind(a.address(), 41));

@@ -1,14 +1,14 @@
 package dev.primacy.agent.lifecycle;
 
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.LocalPostgres;
-import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.TestServer;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.wal.Lineage;
+import dev.primacy.agent.server.LocalPostgres;
+import dev.primacy.agent.server.OrdinaryUser;
+import dev.primacy.agent.server.TestCluster;
+import dev.primacy.agent.server.TestServer;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Lineage;
 import dev.primacy.monitor.HostNames;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

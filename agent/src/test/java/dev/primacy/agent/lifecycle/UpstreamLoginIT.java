@@ -1,11 +1,11 @@
 package dev.primacy.agent.lifecycle;
 
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.settings.CatalogWatchIT;
-import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.TestServer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.agent.server.OrdinaryUser;
+import dev.primacy.agent.server.TestCluster;
+import dev.primacy.agent.server.TestServer;
+import dev.primacy.agent.settings.CatalogReconcilerIT;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -22,7 +22,7 @@ class UpstreamLoginIT {
       TestServer primary = cluster.primary("a");
       TestServer standby = cluster.standby("b", primary, 11);
       assertThat(standby.facts().trouble()).isEmpty();
-      LocalServerSettings wrong = CatalogWatchIT.withPasswordFile(standby, "mistyped");
+      LocalServerSettings wrong = CatalogReconcilerIT.withPasswordFile(standby, "mistyped");
       standby.restartAgent(wrong);
       String file = wrong.replication().passwordFile().toString();
       TestCluster.await()

@@ -1,17 +1,14 @@
 package dev.primacy.agent.rebuild;
 
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.RejoinFixture;
-import dev.primacy.agent.server.DivergedServers;
-import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.TestServer;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.id.Address;
+import dev.primacy.agent.server.DivergedServers;
+import dev.primacy.agent.server.OrdinaryUser;
+import dev.primacy.agent.server.RejoinFixture;
+import dev.primacy.agent.server.TestCluster;
+import dev.primacy.agent.server.TestServer;
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.wal.Timeline;
+import dev.primacy.core.id.Address;
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.Promote;
@@ -19,12 +16,15 @@ import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
-import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.Libc;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -72,7 +72,7 @@ class RewindFailuresIT extends RejoinFixture {
   void dataThatAreInUseAreNotMovedAway() throws Exception {
     LocalInstance instance = new LocalInstance(a.config);
     Address source = Address.parse(b.address()).orElseThrow();
-    Rewinding rewinding = new Rewinding(instance, source, 41, _ -> {});
+    DataDirectoryRewinder rewinding = new DataDirectoryRewinder(instance, source, 41, _ -> {});
     Deadline inTime = Deadline.in(TestServer.PATIENCE);
     a.does(new StartDetached());
     assertThat(rewinding.moveAside(inTime)).isInstanceOf(EffectOutcome.Failed.class);

@@ -1,12 +1,12 @@
 package dev.primacy.agent.rebuild;
 
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.RejoinFixture;
-import dev.primacy.agent.server.DivergedServers;
-import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.TestServer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.agent.server.DivergedServers;
+import dev.primacy.agent.server.OrdinaryUser;
+import dev.primacy.agent.server.RejoinFixture;
+import dev.primacy.agent.server.TestCluster;
+import dev.primacy.agent.server.TestServer;
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalEffect.StartDetached;
@@ -53,7 +53,7 @@ class WalQuarantineIT extends RejoinFixture {
               .keep(
                   a.config.directory(),
                   b.config.directory().history().forks(2).getFirst(),
-                  WalQuarantine.Way.COPY,
+                  WalQuarantine.TransferMode.COPY,
                   Deadline.in(TestServer.PATIENCE));
       assertThat(kept).isEqualTo(EffectOutcome.DONE);
     }

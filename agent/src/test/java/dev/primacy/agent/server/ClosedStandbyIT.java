@@ -3,9 +3,6 @@ package dev.primacy.agent.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.wal.Lineage;
-import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.LocalEffect.Promote;
@@ -15,6 +12,9 @@ import dev.primacy.core.node.ObservedServer.Down;
 import dev.primacy.core.node.ObservedServer.Standby;
 import dev.primacy.core.node.ObservedServer.Unresponsive;
 import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -157,7 +157,10 @@ class ClosedStandbyIT {
         });
   }
 
-  /** Observes it during the start, as an agent does. Only an observation finds that it lets nobody in. */
+  /**
+   * Observes it during the start, as an agent does. Only an observation finds that it lets nobody
+   * in.
+   */
   private static void restart(TestServer standby) throws IOException {
     standby.kill();
     TestCluster.await().until(() -> standby.facts().server().equals(new Down(false)));

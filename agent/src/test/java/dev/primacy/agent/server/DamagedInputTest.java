@@ -3,8 +3,8 @@ package dev.primacy.agent.server;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.given.DamagedInput;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.session.ConnInfo;
 import dev.primacy.postgres.wal.HistoryFiles;
 import dev.primacy.postgres.wal.WholeRecords;

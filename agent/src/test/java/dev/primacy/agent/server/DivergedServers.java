@@ -3,10 +3,10 @@ package dev.primacy.agent.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
@@ -102,7 +102,12 @@ public final class DivergedServers implements AutoCloseable {
 
   private static LocalServerSettings.Times hurry(LocalServerSettings.Times t) {
     return new LocalServerSettings.Times(
-        t.look(), t.effect(), t.immediate(), t.patience(), t.bootstrap(), TestServer.PATIENCE);
+        t.observation(),
+        t.effect(),
+        t.immediate(),
+        t.patience(),
+        t.bootstrap(),
+        TestServer.PATIENCE);
   }
 
   public Path quarantine() throws IOException {

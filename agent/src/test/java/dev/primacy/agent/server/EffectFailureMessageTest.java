@@ -3,10 +3,10 @@ package dev.primacy.agent.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.wal.Timeline;
 import org.junit.jupiter.api.Test;
 
 final class EffectFailureMessageTest {

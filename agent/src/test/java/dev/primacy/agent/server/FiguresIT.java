@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Lineage;
-import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.LoadRule;
@@ -15,6 +13,8 @@ import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.LocalEffect.WriteMarker;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Timeline;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class FiguresIT {
 
   private static final int ROUNDS = 5;
-  private static final int LOOKS = 30;
+  private static final int OBSERVATIONS = 30;
 
   private final Map<String, List<Long>> nanos = new TreeMap<>();
 
@@ -59,7 +59,7 @@ class FiguresIT {
   private void failOver(TestCluster cluster, TestServer old, TestServer next, int round)
       throws IOException {
     rule(cluster, old, next);
-    for (int i = 0; i < LOOKS; i++) {
+    for (int i = 0; i < OBSERVATIONS; i++) {
       timed("look", next::facts);
       timed("look", old::facts);
     }

@@ -6,8 +6,8 @@ import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
-import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.PostgresPrerequisites;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -116,7 +116,7 @@ class HostPlacesIT {
   }
 
   @Test
-  void aNewNodeWhosePortIsTakenIsToldAtOnce() throws Exception {
+  void aNewNodeWhosePortIsTakenIsReportedAtOnce() throws Exception {
     TestServer b = cluster.server("b");
     assertThat(PostgresPrerequisites.missing(b.config)).isEmpty();
     try (ServerSocket _ =

@@ -71,7 +71,7 @@ class HostSettingsIT {
   }
 
   @Test
-  void whatNeedsARestartIsToldUntilThen() throws Exception {
+  void whatNeedsARestartIsReportedUntilThen() throws Exception {
     primary.local.reconfigure(with(primary, Map.of("shared_buffers", "17MB")));
     ServerFinding pending = await(primary, SERVER_FINDING_KIND_RESTART_PENDING);
     assertThat(pending.getName()).isEqualTo("shared_buffers");
@@ -85,7 +85,7 @@ class HostSettingsIT {
   }
 
   @Test
-  void thatClientsUseAllConnectionsIsToldUntilTheyLeave() throws Exception {
+  void thatClientsUseAllConnectionsIsReportedUntilTheyLeave() throws Exception {
     assertThat(find(primary, SERVER_FINDING_KIND_CONNECTIONS_TAKEN)).isEmpty();
     List<SuperuserSession> clients = new ArrayList<>();
     try {
@@ -106,13 +106,13 @@ class HostSettingsIT {
     primary.local.reconfigure(
         primary.config.with(
             primary.config.parameters(), List.of("host all all 10.1.0.0/16 scram-sha-256")));
-    TestCluster.await().until(() -> look(primary).sql(RULES).equals("10.1.0.0 10.9.0.0"));
+    TestCluster.await().until(() -> observe(primary).sql(RULES).equals("10.1.0.0 10.9.0.0"));
     primary.local.reconfigure(primary.config);
-    TestCluster.await().until(() -> look(primary).sql(RULES).equals("10.9.0.0"));
+    TestCluster.await().until(() -> observe(primary).sql(RULES).equals("10.9.0.0"));
   }
 
   @Test
-  void aClientRuleThatTheServerCannotReadIsToldAndDoesNotStay() throws Exception {
+  void aClientRuleThatTheServerCannotReadIsReportedAndDoesNotStay() throws Exception {
     String before = Files.readString(primary.config.hbaFile());
     String broken = "host all all 10.1.0.0/99 scram-sha-256";
     primary.local.reconfigure(primary.config.with(primary.config.parameters(), List.of(broken)));
@@ -125,7 +125,7 @@ class HostSettingsIT {
   }
 
   @Test
-  void alterSystemThatContradictsTheFileIsTold() throws Exception {
+  void alterSystemThatContradictsTheFileIsReported() throws Exception {
     primary.local.reconfigure(with(primary, Map.of("work_mem", "64MB")));
     awaitSetting(primary, "work_mem", "64MB");
     execute(primary, "alter system set work_mem = '1GB'");
@@ -197,7 +197,7 @@ class HostSettingsIT {
         primary.config.with(
             with(primary, Map.of("ssl", "on")).parameters(),
             List.of("hostssl all all 10.1.0.0/16 scram-sha-256")));
-    TestCluster.await().until(() -> look(primary).sql(RULES).equals("10.1.0.0"));
+    TestCluster.await().until(() -> observe(primary).sql(RULES).equals("10.1.0.0"));
     assertThat(find(primary, SERVER_FINDING_KIND_UNREADABLE_RULE)).isEmpty();
   }
 
@@ -212,7 +212,7 @@ class HostSettingsIT {
   }
 
   @Test
-  void aLineThatPostgresCannotReadIsTold() throws Exception {
+  void aLineThatPostgresCannotReadIsReported() throws Exception {
     primary.parameter("wrok_mem", "64MB");
     ServerFinding unreadable = await(primary, SERVER_FINDING_KIND_UNREADABLE_SETTING);
     assertThat(unreadable.getCause()).contains("postgresql.conf:", "unrecognized");
@@ -274,7 +274,7 @@ class HostSettingsIT {
   }
 
   @Test
-  void theReasonOfAFailedStartIsToldEvenIfItIsInTheCollectorsFile() throws Exception {
+  void theReasonOfAFailedStartIsReportedEvenIfItIsInTheCollectorsFile() throws Exception {
     primary.does(new Stop());
     primary.parameter("logging_collector", "on");
     addByHand(primary.config.hbaFile(), "rubbish");
@@ -300,13 +300,13 @@ class HostSettingsIT {
   }
 
   /** Lets the agent observe its server, as it does all the time. */
-  private static TestServer look(TestServer server) {
+  private static TestServer observe(TestServer server) {
     var _ = server.facts();
     return server;
   }
 
   private static void awaitSetting(TestServer server, String name, String value) {
-    TestCluster.await().until(() -> look(server).sql("show " + name).equals(value));
+    TestCluster.await().until(() -> observe(server).sql("show " + name).equals(value));
   }
 
   private static Optional<ServerFinding> find(TestServer server, ServerFindingKind kind) {

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.node.ContractWorld.Hold;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.process.EffectOutcome;

@@ -42,7 +42,7 @@ final class RealWorld implements ContractWorld {
 
     void run(TestServer server, int bytes) {
       try (SuperuserSession session = server.session()) {
-        session.answerAnyTime();
+        session.disableTimeout();
         session.execute("set synchronous_commit = on");
         session.execute(
             """

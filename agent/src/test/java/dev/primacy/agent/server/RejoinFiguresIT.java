@@ -3,13 +3,13 @@ package dev.primacy.agent.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -91,7 +91,7 @@ class RejoinFiguresIT {
 
   private static void run(TestServer server, String statement) throws SQLException {
     try (SuperuserSession session = server.session()) {
-      session.answerAnyTime();
+      session.disableTimeout();
       session.execute(statement);
     }
   }

@@ -2,12 +2,12 @@ package dev.primacy.agent.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.wal.Lineage;
-import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;

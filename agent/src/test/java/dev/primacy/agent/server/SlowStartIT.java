@@ -11,7 +11,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class SlowStartIT extends RejoinFixture {
 
   @Test
-  void aStartWhoseProcessLivesIsWaitedFor() throws Exception {
+  void aStartWhoseProcessRunsIsWaitedFor() throws Exception {
     a.does(new LocalEffect.Stop());
     a.restartAgent(
         parted.withProgram(

@@ -3,13 +3,13 @@ package dev.primacy.agent.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.postgres.process.Postmaster;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
@@ -45,7 +45,7 @@ class StartedByHandIT {
     startWithoutSignalFile(b);
     assertThat(b.facts().server()).isInstanceOf(ObservedServer.Absent.class);
     assertThat(b.facts().trouble().orElseThrow()).contains("without standby.signal");
-    assertThat(Postmaster.of(b.config.dataDir()).filter(Postmaster::lives)).isEmpty();
+    assertThat(Postmaster.of(b.config.dataDir()).filter(Postmaster::isAlive)).isEmpty();
 
     // A start as a standby removes the trace from the control file.
     b.config.directory().putStandbySignal();

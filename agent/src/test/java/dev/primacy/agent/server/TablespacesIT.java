@@ -3,13 +3,13 @@ package dev.primacy.agent.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.wal.Timeline;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -63,7 +63,7 @@ class TablespacesIT {
   }
 
   @Test
-  void aMissingDirectoryIsToldBeforeAnythingIsCopied() throws Exception {
+  void aMissingDirectoryIsReportedBeforeAnythingIsCopied() throws Exception {
     try (TestCluster cluster = new TestCluster()) {
       TestServer a = cluster.primary("a");
       Path place = Files.createDirectory(cluster.root().resolve("elsewhere"));

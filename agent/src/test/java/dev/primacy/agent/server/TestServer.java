@@ -4,18 +4,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.TestPorts;
+import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Libc;
-import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.process.RunningProcesses;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -105,7 +105,7 @@ public final class TestServer implements AutoCloseable {
     boolean done = local.perform(effect);
     print(effect.getClass().getSimpleName(), began);
     if (!done) {
-      throw new AssertionError(node + " " + effect + ": " + local.look().trouble());
+      throw new AssertionError(node + " " + effect + ": " + local.observe().trouble());
     }
   }
 
@@ -120,24 +120,24 @@ public final class TestServer implements AutoCloseable {
   }
 
   public ServerDetails details() {
-    LocalFacts _ = local.look();
+    LocalFacts _ = local.observe();
     return local.details();
   }
 
   public LocalFacts facts() {
-    return local.look();
+    return local.observe();
   }
 
   public ObservedServer.Standby standby() {
-    return (ObservedServer.Standby) local.look().server();
+    return (ObservedServer.Standby) local.observe().server();
   }
 
   public ObservedServer.Primary primary() {
-    return (ObservedServer.Primary) local.look().server();
+    return (ObservedServer.Primary) local.observe().server();
   }
 
   public boolean isPrimary() {
-    return local.look().server() instanceof ObservedServer.Primary;
+    return local.observe().server() instanceof ObservedServer.Primary;
   }
 
   public SyncStandbyGrant admission(long number) {
@@ -191,7 +191,7 @@ public final class TestServer implements AutoCloseable {
   public void stopCleanly() throws IOException, SQLException {
     Postmaster running = Postmaster.of(config.dataDir()).orElseThrow();
     running.signal(Libc.SIGINT);
-    if (!Deadline.in(PATIENCE).await(Duration.ofMillis(5), () -> !running.lives())) {
+    if (!Deadline.in(PATIENCE).await(Duration.ofMillis(5), () -> !running.isAlive())) {
       throw new AssertionError(node + " does not stop");
     }
   }
@@ -215,10 +215,10 @@ public final class TestServer implements AutoCloseable {
 
   /** Sends a signal to all processes. Does nothing if the server is not running. */
   public void signalAll(int signal) throws IOException {
-    Optional<Postmaster> running = Postmaster.of(config.dataDir()).filter(Postmaster::lives);
+    Optional<Postmaster> running = Postmaster.of(config.dataDir()).filter(Postmaster::isAlive);
     if (running.isPresent()) {
       // Listed first, because the children of a dead postmaster can no longer be found.
-      List<RunningProcesses.Seen> children = running.get().children();
+      List<RunningProcesses.ProcessInfo> children = running.get().children();
       running.get().signal(signal);
       children.forEach(child -> Libc.kill(child.pid(), signal));
     }

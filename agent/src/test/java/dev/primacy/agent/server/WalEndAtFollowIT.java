@@ -3,12 +3,12 @@ package dev.primacy.agent.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

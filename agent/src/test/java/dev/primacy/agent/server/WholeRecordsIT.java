@@ -3,10 +3,6 @@ package dev.primacy.agent.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.wal.Lineage;
-import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.node.ContractWorld.Hold;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Detach;
@@ -14,6 +10,10 @@ import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.process.EffectOutcome;
@@ -146,20 +146,20 @@ class WholeRecordsIT {
   }
 
   @Test
-  void aStandbyNeverTellsOfLessThanItToldBefore() throws Exception {
+  void aStandbyNeverReportsLessThanBefore() throws Exception {
     TestServer standby = cluster.standby("b", primary, 11);
     for (int i = 0; i < FREEZES; i++) {
       Thread load = Thread.ofVirtual().start(this::load);
-      Position told = standby.standby().end();
-      long enough = told.lsn().value() + (20 << 20) + i * 1_000_003L;
+      Position reported = standby.standby().end();
+      long enough = reported.lsn().value() + (20 << 20) + i * 1_000_003L;
       TestCluster.await()
           .pollDelay(Duration.ZERO)
           .until(() -> standby.standby().end().lsn().value() > enough);
       primary.signalAll(Libc.SIGSTOP);
-      told = standby.standby().end();
+      reported = standby.standby().end();
       standby.does(new Detach());
       TestCluster.await().until(() -> standby.standby().settled());
-      assertThat(standby.standby().end()).isGreaterThanOrEqualTo(told);
+      assertThat(standby.standby().end()).isGreaterThanOrEqualTo(reported);
       Position settled = standby.standby().end();
       TestCluster.await().until(() -> !standby.standby().replayed().isBefore(settled.lsn()));
       assertThat(standby.standby().end()).as("when all is replayed").isEqualTo(settled);
@@ -257,7 +257,7 @@ class WholeRecordsIT {
 
   private void load() {
     try (SuperuserSession session = primary.session()) {
-      session.answerAnyTime();
+      session.disableTimeout();
       session.execute(LOAD.formatted(2000));
     } catch (SQLException e) {
       throw new AssertionError(e);

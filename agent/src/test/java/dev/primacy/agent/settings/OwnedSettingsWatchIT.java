@@ -1,10 +1,10 @@
 package dev.primacy.agent.settings;
 
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.TestServer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.agent.server.OrdinaryUser;
+import dev.primacy.agent.server.TestCluster;
+import dev.primacy.agent.server.TestServer;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.ObservedServer;
@@ -63,7 +63,7 @@ class OwnedSettingsWatchIT {
 
   /** These settings override the command line, so Primacy can only report them. */
   @Test
-  void rolesAndDatabasesWhoseCommitsWaitForNoStandbyAreTold() throws Exception {
+  void rolesAndDatabasesWhoseCommitsWaitForNoStandbyAreReported() throws Exception {
     TestServer standby = cluster.standby("b", primary, 11);
     primary.does(new LoadRule(4, DurabilityRule.any(1, List.of(standby.admission(11)))));
     assertThat(primary.details().getSynchronousCommitResets()).isEmpty();

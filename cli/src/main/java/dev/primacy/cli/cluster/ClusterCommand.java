@@ -1,14 +1,14 @@
 package dev.primacy.cli.cluster;
 
-import dev.primacy.cli.command.FormattedCommand;
-import dev.primacy.cli.command.CommandContext;
-import dev.primacy.cli.command.Consent;
 import dev.primacy.api.v1.AsyncFallbackMode;
 import dev.primacy.api.v1.CreateClusterRequest;
 import dev.primacy.api.v1.CreateClusterResponse;
 import dev.primacy.api.v1.DeleteClusterRequest;
 import dev.primacy.api.v1.DeleteClusterResponse;
 import dev.primacy.api.v1.Policy;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.Consent;
+import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.terminal.Amounts;
 import dev.primacy.core.id.Names;
 import dev.primacy.operatorclient.CommandFailure;
@@ -168,7 +168,7 @@ public final class ClusterCommand implements Runnable {
       if (isolationLimit != null) {
         request.setIsolationLimitMillis(Duration.ofSeconds(isolationLimit).toMillis());
       }
-      CreateClusterResponse created = managers.order(o -> o.createCluster(request.build()));
+      CreateClusterResponse created = managers.change(o -> o.createCluster(request.build()));
       print(created, () -> List.of(sentence(created)));
     }
 
@@ -230,7 +230,7 @@ public final class ClusterCommand implements Runnable {
           "Delete cluster %s? Its data stay, but Primacy cannot manage them again."
               .formatted(name));
       DeleteClusterRequest request = DeleteClusterRequest.newBuilder().setCluster(name).build();
-      DeleteClusterResponse deleted = managers.order(o -> o.deleteCluster(request));
+      DeleteClusterResponse deleted = managers.change(o -> o.deleteCluster(request));
       print(deleted, () -> List.of(sentence(deleted)));
     }
 

@@ -1,14 +1,14 @@
 package dev.primacy.cli.cluster;
 
-import dev.primacy.cli.command.FormattedCommand;
-import dev.primacy.cli.command.CommandContext;
-import dev.primacy.cli.command.Consent;
 import dev.primacy.api.v1.FailoverFinding;
 import dev.primacy.api.v1.FailoverRequest;
 import dev.primacy.api.v1.FailoverResponse;
 import dev.primacy.api.v1.Fencing;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.Consent;
+import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.output.ForcedFailoverText;
 import dev.primacy.core.candidate.OperatorStatement;
@@ -86,7 +86,7 @@ public final class FailoverCommand extends FormattedCommand {
   @Override
   public void run(ManagerClient managers) {
     String name = cluster.nameFrom(managers);
-    FailoverResponse plan = order(managers, name, true);
+    FailoverResponse plan = send(managers, name, true);
     if (plan.getFrom().equals(plan.getTo()) && plan.getFindingsCount() == 0) {
       shell.out().println(plan.getTo() + " is already primary; nothing was done");
       return;
@@ -103,7 +103,7 @@ public final class FailoverCommand extends FormattedCommand {
     }
   }
 
-  private FailoverResponse order(ManagerClient managers, String name, boolean only) {
+  private FailoverResponse send(ManagerClient managers, String name, boolean only) {
     FailoverRequest.Builder request =
         FailoverRequest.newBuilder()
             .setCluster(name)
@@ -115,8 +115,8 @@ public final class FailoverCommand extends FormattedCommand {
       request.setAcceptDataLoss(acceptedBytes);
     }
     return only
-        ? managers.operator(operator -> operator.failover(request.build()))
-        : managers.order(operator -> operator.failover(request.build()));
+        ? managers.query(operator -> operator.failover(request.build()))
+        : managers.change(operator -> operator.failover(request.build()));
   }
 
   private static boolean isPossible(FailoverResponse plan) {
@@ -152,21 +152,21 @@ public final class FailoverCommand extends FormattedCommand {
   private void carryOut(ManagerClient managers, String name, FailoverResponse plan) {
     Consent.ask(
         shell, yes, "Make %s primary instead of %s?".formatted(plan.getTo(), plan.getFrom()));
-    FailoverResponse ordered = order(managers, name, false);
-    if (ordered.getOperation() == 0) {
-      print(ordered, () -> ForcedFailoverText.of(name, ordered));
+    FailoverResponse response = send(managers, name, false);
+    if (response.getOperation() == 0) {
+      print(response, () -> ForcedFailoverText.of(name, response));
       throw new CommandFailure(
           Exit.FAILED,
-          "the cluster's state has changed since the check: " + refusal(name, ordered));
+          "the cluster's state has changed since the check: " + refusal(name, response));
     }
     shell.say(
         "operation %d has started: failover %s -> %s"
-            .formatted(ordered.getOperation(), ordered.getFrom(), ordered.getTo()));
+            .formatted(response.getOperation(), response.getFrom(), response.getTo()));
     OperationRecord ended =
-        new OrderedOperation(managers, name, ordered.getOperation()).outcome(wait);
+        new RequestedOperation(managers, name, response.getOperation()).outcome(wait);
     print(ended, () -> List.of(ForcedFailoverText.outcome(ended)));
     if (ended.getOutcome() != Outcome.OUTCOME_CONFIRMED
-        || !ended.getChoice().getCandidate().equals(ordered.getTo())) {
+        || !ended.getChoice().getCandidate().equals(response.getTo())) {
       throw new CommandFailure(
           Exit.FAILED, "%s did not become primary; to see why: primacy explain".formatted(to));
     }

@@ -1,6 +1,5 @@
 package dev.primacy.cli.cluster;
 
-import dev.primacy.cli.command.Polling;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Outcome;
@@ -9,6 +8,7 @@ import dev.primacy.api.v1.RestartServerRequest;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.cli.command.Poller;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -25,7 +25,7 @@ import java.util.function.Supplier;
  */
 record NodeRestart(ManagerClient managers, String cluster, int seconds) {
 
-  /** An order is lost if the leader or the agent ends at that moment. */
+  /** A request is lost if the leader or the agent ends at that moment. */
   private static final Duration REPEAT = Duration.ofSeconds(2);
 
   /** Restarts a node. A primary becomes a standby by that: the switchover restarts its server. */
@@ -38,17 +38,17 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds) {
     if (before.getRole() == Role.ROLE_PRIMARY) {
       moveAway(name);
     }
-    AtomicLong nextOrder = new AtomicLong(System.nanoTime());
+    AtomicLong nextRequest = new AtomicLong(System.nanoTime());
     var _ =
         await(
             name,
             "it does not stream again yet",
             status -> {
               Optional<NodeStatus> now = node(status, name);
-              boolean isDue = System.nanoTime() - nextOrder.get() >= 0;
+              boolean isDue = System.nanoTime() - nextRequest.get() >= 0;
               if (isDue && isSame(before, now) && before.getRole() != Role.ROLE_PRIMARY) {
-                order(before);
-                nextOrder.addAndGet(REPEAT.toNanos());
+                requestRestart(before);
+                nextRequest.addAndGet(REPEAT.toNanos());
               }
               return now.filter(n -> !isSame(before, now) && isBack(before, n));
             });
@@ -67,7 +67,7 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds) {
     return now.getState().equals("streaming") && (now.getSyncStandby() || !before.getSyncStandby());
   }
 
-  private void order(NodeStatus standby) {
+  private void requestRestart(NodeStatus standby) {
     RestartServerRequest request =
         RestartServerRequest.newBuilder()
             .setCluster(cluster)
@@ -75,20 +75,20 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds) {
             .setIncarnation(standby.getIncarnation())
             .build();
     // It may be repeated, because it names the start of the server that has to end.
-    var _ = answered(() -> managers.operator(o -> o.restartServer(request)));
+    var _ = answered(() -> managers.query(o -> o.restartServer(request)));
   }
 
   private void moveAway(String primary) {
-    SwitchoverResponse ordered =
-        new SwitchoverRequests(managers, cluster, primary, "").order(Duration.ofSeconds(seconds));
-    if (ordered.getOperation() == 0) {
+    SwitchoverResponse response =
+        new SwitchoverRequests(managers, cluster, primary, "").send(Duration.ofSeconds(seconds));
+    if (response.getOperation() == 0) {
       throw new CommandFailure(
           Exit.FAILED,
           "%s was not restarted: no standby can replace it now;".formatted(primary)
               + " to see why: primacy switchover --dry-run");
     }
     Outcome outcome =
-        new OrderedOperation(managers, cluster, ordered.getOperation())
+        new RequestedOperation(managers, cluster, response.getOperation())
             .outcome(seconds)
             .getOutcome();
     if (outcome != Outcome.OUTCOME_CONFIRMED) {
@@ -102,7 +102,7 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds) {
   /** Reads the status until {@code wanted} finds the node in it. */
   private NodeStatus await(String name, String otherwise, Search wanted) {
     StatusRequest request = StatusRequest.newBuilder().setCluster(cluster).build();
-    return new Polling(Duration.ofSeconds(seconds))
+    return new Poller(Duration.ofSeconds(seconds))
         .until(() ->
             answered(() -> managers.leader(o -> o.status(request)))
                 .flatMap(status -> wanted.in(status.getClusters(0))))

@@ -1,10 +1,10 @@
 package dev.primacy.cli.cluster;
 
-import dev.primacy.cli.command.FormattedCommand;
-import dev.primacy.cli.command.CommandContext;
-import dev.primacy.cli.command.Consent;
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.Consent;
+import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.operatorclient.ManagerClient;
 import java.util.List;
 import java.util.Optional;
@@ -47,7 +47,7 @@ public final class ReinitCommand extends FormattedCommand {
             .setNode(node)
             .build();
     Consent.ask(shell, yes, "Replace all data of %s by a copy?".formatted(node));
-    ReinitNodeResponse answer = managers.order(operator -> operator.reinitNode(request));
+    ReinitNodeResponse answer = managers.change(operator -> operator.reinitNode(request));
     print(answer, () -> List.of(sentence(answer)));
   }
 

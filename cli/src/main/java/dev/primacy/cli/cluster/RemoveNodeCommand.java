@@ -1,9 +1,9 @@
 package dev.primacy.cli.cluster;
 
-import dev.primacy.cli.command.RemoteCommand;
-import dev.primacy.cli.command.CommandContext;
 import dev.primacy.api.v1.RemoveNodeRequest;
 import dev.primacy.api.v1.RemoveNodeResponse;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
 import java.util.Optional;
@@ -39,7 +39,7 @@ public final class RemoveNodeCommand extends RemoteCommand {
     String name = managers.cluster(Optional.ofNullable(cluster)).getCluster();
     RemoveNodeRequest request =
         RemoveNodeRequest.newBuilder().setCluster(name).setNode(node).build();
-    RemoveNodeResponse answer = managers.order(o -> o.removeNode(request));
+    RemoveNodeResponse answer = managers.change(o -> o.removeNode(request));
     shell.out().println(node + " was removed from " + name);
     if (answer.hasAsyncFallbackMillis()) {
       shell.say(

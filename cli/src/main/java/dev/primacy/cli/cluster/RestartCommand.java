@@ -1,12 +1,12 @@
 package dev.primacy.cli.cluster;
 
-import dev.primacy.cli.command.RemoteCommand;
-import dev.primacy.cli.command.CommandContext;
-import dev.primacy.cli.command.Consent;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.StatusRequest;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.Consent;
+import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;

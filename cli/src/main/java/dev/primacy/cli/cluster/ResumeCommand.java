@@ -1,9 +1,9 @@
 package dev.primacy.cli.cluster;
 
-import dev.primacy.cli.command.FormattedCommand;
-import dev.primacy.cli.command.CommandContext;
 import dev.primacy.api.v1.ResumeFailoversRequest;
 import dev.primacy.api.v1.ResumeFailoversResponse;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.operatorclient.ManagerClient;
 import java.util.List;
@@ -30,7 +30,7 @@ public final class ResumeCommand extends FormattedCommand {
   public void run(ManagerClient managers) {
     ResumeFailoversRequest request =
         ResumeFailoversRequest.newBuilder().setCluster(cluster.nameFrom(managers)).build();
-    ResumeFailoversResponse answer = managers.order(o -> o.resumeFailovers(request));
+    ResumeFailoversResponse answer = managers.change(o -> o.resumeFailovers(request));
     print(answer, () -> List.of(sentence(answer)));
   }
 

@@ -1,12 +1,12 @@
 package dev.primacy.cli.cluster;
 
-import dev.primacy.cli.command.FormattedCommand;
-import dev.primacy.cli.command.CommandContext;
-import dev.primacy.cli.command.Consent;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.Consent;
+import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.output.OperationProblemText;
 import dev.primacy.cli.output.WriteGapText;
@@ -97,7 +97,7 @@ public final class SwitchoverCommand extends FormattedCommand {
         managers,
         name,
         new SwitchoverRequests(managers, name, plan.getFrom(), to)
-            .order(Duration.ofSeconds(seconds)));
+            .send(Duration.ofSeconds(seconds)));
   }
 
   private static CommandFailure refusal(SwitchoverResponse answer) {
@@ -110,16 +110,16 @@ public final class SwitchoverCommand extends FormattedCommand {
                 .formatted(answer.getTo(), answer.getFrom()));
   }
 
-  private void report(ManagerClient managers, String name, SwitchoverResponse ordered) {
-    if (ordered.getOperation() == 0) {
-      print(ordered, () -> findings(ordered));
-      throw refusal(ordered);
+  private void report(ManagerClient managers, String name, SwitchoverResponse response) {
+    if (response.getOperation() == 0) {
+      print(response, () -> findings(response));
+      throw refusal(response);
     }
     shell.say(
         "operation %d has started: switchover %s -> %s"
-            .formatted(ordered.getOperation(), ordered.getFrom(), ordered.getTo()));
+            .formatted(response.getOperation(), response.getFrom(), response.getTo()));
     OperationRecord ended =
-        new OrderedOperation(managers, name, ordered.getOperation()).outcome(wait);
+        new RequestedOperation(managers, name, response.getOperation()).outcome(wait);
     print(ended, () -> List.of(sentence(ended)));
     if (ended.getOutcome() != Outcome.OUTCOME_CONFIRMED) {
       throw new CommandFailure(Exit.FAILED, "the switchover failed; to see why: primacy explain");

@@ -1,10 +1,10 @@
 package dev.primacy.cli.cluster;
 
-import dev.primacy.cli.command.Polling;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.cli.command.Poller;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -57,21 +57,21 @@ final class SwitchoverRequests {
   }
 
   SwitchoverResponse dryRun() {
-    return managers.operator(o -> o.switchover(request.toBuilder().setDryRun(true).build()));
+    return managers.query(o -> o.switchover(request.toBuilder().setDryRun(true).build()));
   }
 
   /** Returns the last answer. Its operation is 0 if no switchover was begun within the limit. */
-  SwitchoverResponse order(Duration limit) {
-    var _ = new Polling(limit, PAUSE).until(() -> orderOnce().filter(a -> !isWorthWaiting(a)));
+  SwitchoverResponse send(Duration limit) {
+    var _ = new Poller(limit, PAUSE).until(() -> sendOnce().filter(a -> !isWorthWaiting(a)));
     if (last.getOperation() == 0 && unanswered.isPresent()) {
       throw unanswered.get(); // that request may have begun one
     }
     return last;
   }
 
-  private Optional<SwitchoverResponse> orderOnce() {
+  private Optional<SwitchoverResponse> sendOnce() {
     try {
-      last = managers.order(o -> o.switchover(request));
+      last = managers.change(o -> o.switchover(request));
       return Optional.of(last);
     } catch (CommandFailure e) {
       if (e.exit() != Exit.STILL_RUNNING) {

@@ -1,11 +1,11 @@
 package dev.primacy.cli.config;
 
 import dev.primacy.agent.AgentSettings;
+import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.cluster.NodeSettings;
-import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TlsFiles;
@@ -24,10 +24,13 @@ final class AgentSection {
   private final Section section;
   private final HostSections.Network network;
   private final CertificateRole role;
-  private final Findings findings;
+  private final ConfigurationProblems findings;
 
   AgentSection(
-      Section section, HostSections.Network network, CertificateRole role, Findings findings) {
+      Section section,
+      HostSections.Network network,
+      CertificateRole role,
+      ConfigurationProblems findings) {
     this.section = section;
     this.network = network;
     this.role = role;

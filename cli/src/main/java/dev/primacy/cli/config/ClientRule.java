@@ -63,7 +63,7 @@ record ClientRule(List<String> words) {
         ? Optional.empty()
         : mistake(
             "has '%s' where the login method belongs".formatted(words.get(method)),
-            Spelling.closest(words.get(method), METHODS)
+            SpellingSuggestion.closest(words.get(method), METHODS)
                 .map(close -> "did you mean " + close + "?")
                 .orElse("write scram-sha-256 there"));
   }

@@ -54,11 +54,11 @@ final class EnvironmentOverrides {
    * Reports variables that look like a key but match none. Other variables named {@code PRIMACY_…}
    * do not belong to the configuration.
    */
-  void reportUnknown(Findings findings) {
+  void reportUnknown(ConfigurationProblems findings) {
     for (String name : variables.keySet()) {
       if (!asked.contains(name) && isOurs(name)) {
         String fix =
-            Spelling.closest(name, asked)
+            SpellingSuggestion.closest(name, asked)
                 .map(close -> "did you mean " + close + "?")
                 .orElse("unset it");
         findings.add(

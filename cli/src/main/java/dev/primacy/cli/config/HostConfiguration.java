@@ -32,33 +32,36 @@ public final class HostConfiguration {
 
   /** Reads the file for the manager of this host. */
   public static Result<ManagerSettings> manager(Path file, Map<String, String> environment) {
-    Findings findings = new Findings();
+    ConfigurationProblems findings = new ConfigurationProblems();
     Optional<HostSections> host = read(file, environment, CertificateRole.MANAGER, findings);
     return result(host.flatMap(HostSections::manager), findings);
   }
 
   /** Reads the file for all agents of this host. */
   public static Result<List<AgentSettings>> agents(Path file, Map<String, String> environment) {
-    Findings findings = new Findings();
+    ConfigurationProblems findings = new ConfigurationProblems();
     Optional<HostSections> host = read(file, environment, CertificateRole.AGENT, findings);
     return result(host.map(HostSections::agents), findings);
   }
 
   /** Returns the mistakes in the file. Opens no certificate and no password file. */
   public static List<ConfigurationProblem> problems(Path file, Map<String, String> environment) {
-    Findings findings = new Findings();
+    ConfigurationProblems findings = new ConfigurationProblems();
     var _ = read(file, environment, CertificateRole.OPERATOR, findings);
-    return findings.inOrder();
+    return findings.sorted();
   }
 
-  private static <T> Result<T> result(Optional<T> settings, Findings findings) {
+  private static <T> Result<T> result(Optional<T> settings, ConfigurationProblems findings) {
     return findings.isEmpty() && settings.isPresent()
         ? new Result.Good<>(settings.get())
-        : new Result.Bad<>(findings.inOrder());
+        : new Result.Bad<>(findings.sorted());
   }
 
   private static Optional<HostSections> read(
-      Path file, Map<String, String> environment, CertificateRole role, Findings findings) {
+      Path file,
+      Map<String, String> environment,
+      CertificateRole role,
+      ConfigurationProblems findings) {
     return text(file, findings)
         .flatMap(text -> Yaml.file(file.toString(), text, findings))
         .map(root ->
@@ -66,7 +69,7 @@ public final class HostConfiguration {
                 root, role, new Section.Reading(findings, new EnvironmentOverrides(environment))));
   }
 
-  private static Optional<String> text(Path file, Findings findings) {
+  private static Optional<String> text(Path file, ConfigurationProblems findings) {
     ConfigurationProblem.Place place = new ConfigurationProblem.Place(file.toString(), 0, 0);
     try {
       if (Files.isDirectory(file)) {

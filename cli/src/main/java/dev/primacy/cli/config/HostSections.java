@@ -28,7 +28,7 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
    */
   static HostSections read(SourceValue root, CertificateRole role, Section.Reading reading) {
     Section top = Section.of(root, reading);
-    Findings findings = reading.findings();
+    ConfigurationProblems findings = reading.findings();
     Network network = new Network(top, role, findings);
     List<ManagerSettings> managers =
         top.section("manager").map(s -> ManagerSection.read(s, network, findings)).stream()
@@ -41,7 +41,7 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
     requireSectionOf(role, top, findings);
     UniquenessCheck.check(managers, agents, top.place(), findings);
     top.reportUnknown();
-    reading.surroundings().reportUnknown(findings);
+    reading.environment().reportUnknown(findings);
     return new HostSections(managers, agents);
   }
 
@@ -49,7 +49,7 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
     return managers.stream().findFirst();
   }
 
-  private static List<Section> agentSections(Section top, Findings findings) {
+  private static List<Section> agentSections(Section top, ConfigurationProblems findings) {
     List<Section> sections = new ArrayList<>();
     top.section("agent").ifPresent(sections::add);
     List<Section> several = top.sections("agents");
@@ -61,7 +61,8 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
     return sections;
   }
 
-  private static void requireSectionOf(CertificateRole role, Section top, Findings findings) {
+  private static void requireSectionOf(
+      CertificateRole role, Section top, ConfigurationProblems findings) {
     boolean hasAgent = top.has("agent") || top.has("agents");
     if (role == CertificateRole.MANAGER && !top.has("manager")) {
       findings.add(
@@ -81,15 +82,15 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
    */
   static final class Network {
 
-    private static final Logger LOG = LoggerFactory.getLogger("dev.primacy.tls");
+    private static final Logger LOGGER = LoggerFactory.getLogger("dev.primacy.tls");
 
     private final boolean accepted;
     private final Optional<Path> tls;
     private final ConfigurationProblem.Place place;
     private final CertificateRole reader;
-    private final Findings findings;
+    private final ConfigurationProblems findings;
 
-    private Network(Section top, CertificateRole reader, Findings findings) {
+    private Network(Section top, CertificateRole reader, ConfigurationProblems findings) {
       this.reader = reader;
       this.findings = findings;
       this.place = top.place("tls");
@@ -114,7 +115,7 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
         return Optional.empty();
       }
       try {
-        return Optional.of(TlsFiles.open(tls.get(), holder, LOG::warn));
+        return Optional.of(TlsFiles.open(tls.get(), holder, LOGGER::warn));
       } catch (IOException e) {
         findings.add(place, "tls", String.valueOf(e.getMessage()), "see docs/guides/security.md");
         return Optional.empty();

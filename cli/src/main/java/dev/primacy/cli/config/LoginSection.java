@@ -15,7 +15,11 @@ final class LoginSection {
    *     able to read it
    */
   static LocalServerSettings.Login read(
-      Section parent, String name, String defaultUser, boolean isUsed, Findings findings) {
+      Section parent,
+      String name,
+      String defaultUser,
+      boolean isUsed,
+      ConfigurationProblems findings) {
     Section section = parent.requiredSection(name);
     Path file = section.required("password_file", SettingType.PATH);
     if (isUsed && !file.equals(SettingType.PATH.standIn())) {

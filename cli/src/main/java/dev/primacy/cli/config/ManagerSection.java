@@ -19,7 +19,7 @@ final class ManagerSection {
   private ManagerSection() {}
 
   static Optional<ManagerSettings> read(
-      Section section, HostSections.Network network, Findings findings) {
+      Section section, HostSections.Network network, ConfigurationProblems findings) {
     ManagerId id = new ManagerId(section.required("id", SettingType.NAME));
     Path dataDir = section.required("data_dir", SettingType.PATH);
     List<Peer> peers = new ArrayList<>();
@@ -56,7 +56,7 @@ final class ManagerSection {
   }
 
   private static boolean checkGroup(
-      Section section, ManagerId id, List<Peer> peers, Findings findings) {
+      Section section, ManagerId id, List<Peer> peers, ConfigurationProblems findings) {
     ConfigurationProblem.Place place = section.place("peers");
     String key = section.key("peers");
     if (!section.has("peers")) {
@@ -83,7 +83,10 @@ final class ManagerSection {
   }
 
   private static void checkDistinct(
-      List<Peer> peers, ConfigurationProblem.Place place, String key, Findings findings) {
+      List<Peer> peers,
+      ConfigurationProblem.Place place,
+      String key,
+      ConfigurationProblems findings) {
     SortedMap<String, ManagerId> seen = new TreeMap<>();
     for (Peer peer : peers) {
       for (Address address : List.of(peer.api(), peer.raft(), peer.http())) {

@@ -40,10 +40,10 @@ final class ParametersSection {
           "password_encryption");
 
   private final Section section;
-  private final Findings findings;
+  private final ConfigurationProblems findings;
   private final SortedMap<String, String> parameters = new TreeMap<>();
 
-  private ParametersSection(Section section, Findings findings) {
+  private ParametersSection(Section section, ConfigurationProblems findings) {
     this.section = section;
     this.findings = findings;
   }
@@ -55,7 +55,7 @@ final class ParametersSection {
    * @param runsPostgres whether this process may run them
    */
   static SortedMap<String, String> read(
-      Section section, Path binDir, boolean runsPostgres, Findings findings) {
+      Section section, Path binDir, boolean runsPostgres, ConfigurationProblems findings) {
     ParametersSection reader = new ParametersSection(section, findings);
     section.names().forEach(reader::take);
     if (runsPostgres && binDir.resolve("postgres").toFile().canExecute()) {
@@ -94,7 +94,7 @@ final class ParametersSection {
       return refusal.hint();
     }
     return refusal.reason().startsWith("unrecognized")
-        ? Spelling.closest(refusal.parameter(), ParameterCheck.names(binDir))
+        ? SpellingSuggestion.closest(refusal.parameter(), ParameterCheck.names(binDir))
             .map(close -> "did you mean " + close + "?")
             .orElse("correct or remove it")
         : "correct the value";

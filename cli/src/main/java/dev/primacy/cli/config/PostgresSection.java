@@ -32,9 +32,9 @@ final class PostgresSection {
 
   private final Section section;
   private final CertificateRole role;
-  private final Findings findings;
+  private final ConfigurationProblems findings;
 
-  PostgresSection(Section section, CertificateRole role, Findings findings) {
+  PostgresSection(Section section, CertificateRole role, ConfigurationProblems findings) {
     this.section = section;
     this.role = role;
     this.findings = findings;

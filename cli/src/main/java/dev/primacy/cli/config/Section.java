@@ -28,7 +28,7 @@ final class Section {
   private final TreeSet<String> asked = new TreeSet<>();
 
   /** The objects that all sections of one file share. */
-  record Reading(Findings findings, EnvironmentOverrides surroundings) {}
+  record Reading(ConfigurationProblems findings, EnvironmentOverrides environment) {}
 
   Section(String path, ConfigurationProblem.Place place, Reading reading) {
     this.path = path;
@@ -101,7 +101,7 @@ final class Section {
   /** Returns the subsection; empty if neither the file nor the environment sets any key of it. */
   Optional<Section> section(String name) {
     Optional<Section> written = setting(name).map(setting -> of(setting, reading));
-    if (written.isPresent() || !reading.surroundings.saysSomethingOf(key(name))) {
+    if (written.isPresent() || !reading.environment.saysSomethingOf(key(name))) {
       return written;
     }
     return Optional.of(new Section(key(name), place, reading));
@@ -126,7 +126,7 @@ final class Section {
         asked.contains(name + "_file")
             ? "a secret must be in a file of its own: write %s_file: /path/of/the/file"
                 .formatted(name)
-            : Spelling.closest(name, asked)
+            : SpellingSuggestion.closest(name, asked)
                 .map(close -> "did you mean " + close + "?")
                 .orElse("valid keys here: " + String.join(", ", asked));
     reading.findings.add(places.getOrDefault(name, place), key(name), "unknown key", fix);
@@ -140,7 +140,7 @@ final class Section {
   private Optional<SourceValue> setting(String name) {
     asked.add(name);
     return reading
-        .surroundings
+        .environment
         .value(key(name))
         .map(text -> Yaml.variable(key(name), text))
         .or(() -> Optional.ofNullable(given.get(name)))

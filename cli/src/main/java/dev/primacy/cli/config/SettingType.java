@@ -1,8 +1,8 @@
 package dev.primacy.cli.config;
 
+import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.Names;
-import dev.primacy.core.cluster.PromotionPriority;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Arrays;

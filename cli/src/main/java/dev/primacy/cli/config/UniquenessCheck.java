@@ -12,10 +12,10 @@ import java.util.TreeMap;
 final class UniquenessCheck {
 
   private final ConfigurationProblem.Place place;
-  private final Findings findings;
+  private final ConfigurationProblems findings;
   private final SortedMap<String, String> owners = new TreeMap<>();
 
-  private UniquenessCheck(ConfigurationProblem.Place place, Findings findings) {
+  private UniquenessCheck(ConfigurationProblem.Place place, ConfigurationProblems findings) {
     this.place = place;
     this.findings = findings;
   }
@@ -24,7 +24,7 @@ final class UniquenessCheck {
       List<ManagerSettings> managers,
       List<AgentSettings> agents,
       ConfigurationProblem.Place place,
-      Findings findings) {
+      ConfigurationProblems findings) {
     UniquenessCheck once = new UniquenessCheck(place, findings);
     for (ManagerSettings manager : managers) {
       once.take(manager.dataDir(), "manager.data_dir");

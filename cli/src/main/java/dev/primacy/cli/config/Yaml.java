@@ -21,7 +21,7 @@ final class Yaml {
   private Yaml() {}
 
   /** Parses a file. If it is not valid YAML, the problem is reported and the result is empty. */
-  static Optional<SourceValue> file(String name, String text, Findings findings) {
+  static Optional<SourceValue> file(String name, String text, ConfigurationProblems findings) {
     SourceValue.Source source = new SourceValue.Source(name, true);
     try {
       Optional<Node> root = compose(text);

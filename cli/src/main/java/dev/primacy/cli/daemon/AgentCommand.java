@@ -1,7 +1,7 @@
 package dev.primacy.cli.daemon;
 
-import dev.primacy.cli.command.CommandContext;
 import dev.primacy.agent.AgentSettings;
+import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.config.ConfigurationProblem;
 import dev.primacy.cli.config.HostConfiguration;
 import java.io.IOException;
@@ -25,7 +25,7 @@ import picocli.CommandLine.Mixin;
     })
 public final class AgentCommand implements Runnable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(AgentCommand.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(AgentCommand.class);
 
   @Mixin private final ConfigOption config = new ConfigOption();
 
@@ -65,8 +65,9 @@ public final class AgentCommand implements Runnable {
           agents.forEach(agent -> agent.reconfigure(all));
       case HostConfiguration.Result.Bad<List<AgentSettings>>(
               List<ConfigurationProblem> problems) -> {
-        problems.forEach(problem -> LOG.warn("{}", problem));
-        LOG.warn("{} has mistakes (see above), so the agents keep their settings", config.file());
+        problems.forEach(problem -> LOGGER.warn("{}", problem));
+        LOGGER.warn(
+            "{} has mistakes (see above), so the agents keep their settings", config.file());
         String problem = "nothing of it applies, because of a mistake: " + problems.getFirst();
         agents.forEach(agent -> agent.refuseConfiguration(problem));
       }

@@ -1,7 +1,7 @@
 package dev.primacy.cli.daemon;
 
-import dev.primacy.cli.command.CommandContext;
 import dev.primacy.certificates.PrivateCa;
+import dev.primacy.cli.command.CommandContext;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.tls.CertificateHolder;

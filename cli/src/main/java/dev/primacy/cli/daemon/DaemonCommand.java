@@ -42,20 +42,20 @@ final class DaemonCommand {
 
   /** Runs a daemon until it ends, and logs the stack trace if a bug ended it. */
   static void run(Daemon daemon) {
-    Logger log = LoggerFactory.getLogger("dev.primacy");
+    Logger logger = LoggerFactory.getLogger("dev.primacy");
     try {
       throw new CommandFailure(Exit.FAILED, daemon.run());
     } catch (IOException e) {
       throw new CommandFailure(Exit.FAILED, sentence(e));
     } catch (CompletionException e) {
-      log.error("the process ends because of a bug, a failed disk or a limit", e.getCause());
+      logger.error("the process ends because of a bug, a failed disk or a limit", e.getCause());
       throw new CommandFailure(
           Exit.FAILED,
           "the process ended because of a bug, a failed disk or a limit: " + e.getCause());
     } catch (CommandFailure e) {
       throw e;
     } catch (RuntimeException e) {
-      log.error("the process ends because of a bug", e);
+      logger.error("the process ends because of a bug", e);
       throw e;
     }
   }

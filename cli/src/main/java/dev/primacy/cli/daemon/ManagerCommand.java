@@ -3,8 +3,8 @@ package dev.primacy.cli.daemon;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.cli.output.CheckText;
-import dev.primacy.manager.config.BuildVersion;
 import dev.primacy.manager.Manager;
+import dev.primacy.manager.config.BuildVersion;
 import dev.primacy.manager.config.ManagerSettings;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -41,14 +41,15 @@ public final class ManagerCommand implements Runnable {
   }
 
   private static String run(ManagerSettings settings) throws IOException {
-    Logger log = LoggerFactory.getLogger(ManagerCommand.class);
+    Logger logger = LoggerFactory.getLogger(ManagerCommand.class);
     AtomicReference<@Nullable Manager> running = new AtomicReference<>();
     DaemonCommand.closeOnSignal(() -> close(running));
-    Runnable onTurn = SystemdNotifier.ofProcess(1).loop(0);
+    Runnable onLoopPass = SystemdNotifier.ofProcess(1).loop(0);
     while (true) {
-      Manager manager = Manager.start(settings, onTurn, status -> CheckText.of(status).problems());
+      Manager manager =
+          Manager.start(settings, onLoopPass, status -> CheckText.of(status).problems());
       running.set(manager);
-      log.info(
+      logger.info(
           "manager={} version={} listens on {}",
           settings.id(),
           BuildVersion.TEXT,
@@ -57,7 +58,7 @@ public final class ManagerCommand implements Runnable {
       if (!end.startsAgain()) {
         return "the manager ended: " + end.reason();
       }
-      log.warn("manager={} no longer takes part in the group: {}", settings.id(), end.reason());
+      logger.warn("manager={} no longer takes part in the group: {}", settings.id(), end.reason());
       close(running);
     }
   }

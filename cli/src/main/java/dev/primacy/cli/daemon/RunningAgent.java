@@ -17,20 +17,20 @@ import org.slf4j.LoggerFactory;
  */
 final class RunningAgent implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(RunningAgent.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(RunningAgent.class);
 
   private final CompletableFuture<String> ended = new CompletableFuture<>();
-  private final Runnable onTurn;
+  private final Runnable onLoopPass;
   private AgentSettings settings;
   private @Nullable Agent agent;
 
-  private RunningAgent(AgentSettings settings, Runnable onTurn) {
-    this.onTurn = onTurn;
+  private RunningAgent(AgentSettings settings, Runnable onLoopPass) {
+    this.onLoopPass = onLoopPass;
     this.settings = settings;
   }
 
-  static RunningAgent start(AgentSettings settings, Runnable onTurn) throws IOException {
-    RunningAgent running = new RunningAgent(settings, onTurn);
+  static RunningAgent start(AgentSettings settings, Runnable onLoopPass) throws IOException {
+    RunningAgent running = new RunningAgent(settings, onLoopPass);
     running.startAgent();
     return running;
   }
@@ -41,9 +41,9 @@ final class RunningAgent implements AutoCloseable {
   }
 
   private synchronized void startAgent() throws IOException {
-    Agent started = Agent.start(settings, onTurn);
+    Agent started = Agent.start(settings, onLoopPass);
     agent = started;
-    LOG.info(
+    LOGGER.info(
         "cluster={} node={} version={} connects to the managers {}",
         settings.cluster(),
         settings.node(),
@@ -70,7 +70,7 @@ final class RunningAgent implements AutoCloseable {
     if (agent == null) {
       return; // closed meanwhile
     }
-    LOG.warn(
+    LOGGER.warn(
         "cluster={} node={} the agent starts again: {}",
         settings.cluster(),
         settings.node(),

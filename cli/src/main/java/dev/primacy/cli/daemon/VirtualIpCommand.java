@@ -1,8 +1,8 @@
 package dev.primacy.cli.daemon;
 
-import dev.primacy.cli.command.CommandContext;
 import dev.primacy.agent.AgentSettings;
 import dev.primacy.agent.VirtualIp;
+import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.core.id.Address;
 import dev.primacy.operatorclient.CommandFailure;

@@ -1,13 +1,13 @@
 package dev.primacy.cli.inspect;
 
-import dev.primacy.cli.command.CommandContext;
-import dev.primacy.cli.command.RemoteOptions;
-import dev.primacy.cli.command.Polling;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.Poller;
+import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.output.CheckText;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
@@ -76,7 +76,7 @@ public final class CheckCommand implements Callable<Integer> {
     CheckText text =
         waitSeconds == 0
             ? check()
-            : new Polling(Duration.ofSeconds(waitSeconds), PAUSE)
+            : new Poller(Duration.ofSeconds(waitSeconds), PAUSE)
                 .until(this::passedCheck)
                 .orElseGet(this::check);
     text.lines(remote.style(), quiet).forEach(shell.out()::println);

@@ -1,8 +1,8 @@
 package dev.primacy.cli.inspect;
 
-import dev.primacy.cli.command.RemoteCommand;
-import dev.primacy.cli.command.CommandContext;
 import dev.primacy.api.v1.Topology;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.localcluster.PlaygroundDiscoveryFile;
 import dev.primacy.operatorclient.CommandFailure;

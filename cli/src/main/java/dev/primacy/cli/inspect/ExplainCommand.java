@@ -1,11 +1,11 @@
 package dev.primacy.cli.inspect;
 
-import dev.primacy.cli.command.FormattedCommand;
-import dev.primacy.cli.command.CommandContext;
 import dev.primacy.api.v1.ExplainRequest;
 import dev.primacy.api.v1.ExplainResponse;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.output.ExplainText;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;

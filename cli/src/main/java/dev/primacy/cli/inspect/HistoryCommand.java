@@ -1,9 +1,9 @@
 package dev.primacy.cli.inspect;
 
-import dev.primacy.cli.command.FormattedCommand;
-import dev.primacy.cli.command.CommandContext;
 import dev.primacy.api.v1.HistoryRequest;
 import dev.primacy.api.v1.HistoryResponse;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.output.HistoryText;
 import dev.primacy.operatorclient.ManagerClient;
@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 /** The {@code history} command: lists a cluster's changes of primary that the log still records. */
 @Command(
     name = "history",
-    description = "Lists the latest changes of primary, and who gave which order.")
+    description = "Lists the latest changes of primary, and who sent which request.")
 public final class HistoryCommand extends FormattedCommand {
 
   @Mixin private final ClusterParameter cluster = new ClusterParameter();

@@ -1,9 +1,9 @@
 package dev.primacy.cli.inspect;
 
-import dev.primacy.cli.command.FormattedCommand;
-import dev.primacy.cli.command.CommandContext;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.output.StatusText;
 import dev.primacy.operatorclient.ManagerClient;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,8 @@
 package dev.primacy.cli.inspect;
 
-import dev.primacy.cli.command.FormattedCommand;
-import dev.primacy.cli.command.CommandContext;
 import dev.primacy.api.v1.GetTopologyResponse;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.output.TopologyText;
 import dev.primacy.client.TopologyClient;
 import dev.primacy.client.TopologyMessageWriter;

@@ -1,8 +1,5 @@
 package dev.primacy.cli.managers;
 
-import dev.primacy.cli.command.RemoteCommand;
-import dev.primacy.cli.command.CommandContext;
-import dev.primacy.cli.command.Polling;
 import dev.primacy.api.v1.AddManagerRequest;
 import dev.primacy.api.v1.AddManagerResponse;
 import dev.primacy.api.v1.ManagerRole;
@@ -10,6 +7,9 @@ import dev.primacy.api.v1.RemoveManagerRequest;
 import dev.primacy.api.v1.RemoveManagerResponse;
 import dev.primacy.api.v1.ReplaceManagerRequest;
 import dev.primacy.api.v1.ReplaceManagerResponse;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.Poller;
+import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -40,8 +40,8 @@ final class ManagerChangeCommands {
 
     /** Waits until the group counts the manager at this address. */
     private void awaitMember(ManagerClient managers, String manager, String address) {
-      Polling polling = new Polling(Duration.ofSeconds(seconds));
-      if (polling.until(() -> find(managers, manager, address)).isEmpty()) {
+      Poller poller = new Poller(Duration.ofSeconds(seconds));
+      if (poller.until(() -> find(managers, manager, address)).isEmpty()) {
         throw new CommandFailure(
             Exit.STILL_RUNNING,
             "%s does not take part in the group yet. Its log and the leader's log say why."

@@ -1,9 +1,5 @@
 package dev.primacy.cli.managers;
 
-import dev.primacy.cli.command.RemoteCommand;
-import dev.primacy.cli.command.CommandContext;
-import dev.primacy.cli.command.Consent;
-import dev.primacy.cli.command.Polling;
 import dev.primacy.api.v1.LeaveGroupRequest;
 import dev.primacy.api.v1.LeaveGroupResponse;
 import dev.primacy.api.v1.LostCluster;
@@ -11,6 +7,10 @@ import dev.primacy.api.v1.RecoverClusterRequest;
 import dev.primacy.api.v1.RecoverClusterResponse;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.Consent;
+import dev.primacy.cli.command.Poller;
+import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.cli.output.ManagersText;
 import dev.primacy.cli.output.RecoveryText;
 import dev.primacy.operatorclient.CommandFailure;
@@ -115,7 +115,7 @@ final class RecoverManagersCommand extends RemoteCommand {
    */
   private Optional<LeaveGroupResponse> lostGroup(ManagerClient managers) {
     boolean isSettled =
-        new Polling(SETTLING)
+        new Poller(SETTLING)
             .until(() -> Optional.of(true).filter(_ -> isLed(managers) || isLost(managers)))
             .isPresent();
     return isSettled && isLed(managers)
@@ -155,7 +155,7 @@ final class RecoverManagersCommand extends RemoteCommand {
     }
     Consent.ask(shell, yes, "Form a new group of managers?");
     var _ = managers.recovery(r -> r.leaveGroup(leave(false)));
-    if (new Polling(NEW_GROUP)
+    if (new Poller(NEW_GROUP)
         .until(() -> Optional.of(true).filter(_ -> isLed(managers)))
         .isEmpty()) {
       throw new CommandFailure(
@@ -180,7 +180,7 @@ final class RecoverManagersCommand extends RemoteCommand {
   }
 
   private List<String> lost(ManagerClient managers) {
-    return new Polling(AGENTS)
+    return new Poller(AGENTS)
         .until(() -> Optional.of(lostNow(managers)).filter(found -> !found.isEmpty()))
         .orElse(List.of());
   }
@@ -216,16 +216,16 @@ final class RecoverManagersCommand extends RemoteCommand {
 
   /** Returns what is known about the cluster, after its agents had some time to reconnect. */
   private RecoverClusterResponse plan(ManagerClient managers, String name) {
-    return new Polling(AGENTS)
+    return new Poller(AGENTS)
         .until(() ->
-            Optional.of(order(managers, name, true))
+            Optional.of(send(managers, name, true))
                 .filter(plan -> gone.containsAll(plan.getMissingList())))
-        .orElseGet(() -> order(managers, name, true));
+        .orElseGet(() -> send(managers, name, true));
   }
 
   private void carryOut(ManagerClient managers, String name) {
     Consent.ask(shell, yes, "Take over cluster %s?".formatted(name));
-    RecoverClusterResponse done = order(managers, name, false);
+    RecoverClusterResponse done = send(managers, name, false);
     if (!done.getRecovered()) {
       RecoveryText.of(done, ZoneId.systemDefault()).forEach(shell.out()::println);
       throw new CommandFailure(
@@ -239,7 +239,7 @@ final class RecoverManagersCommand extends RemoteCommand {
                 .formatted(name));
   }
 
-  private RecoverClusterResponse order(ManagerClient managers, String name, boolean only) {
+  private RecoverClusterResponse send(ManagerClient managers, String name, boolean only) {
     RecoverClusterRequest request =
         RecoverClusterRequest.newBuilder()
             .setCluster(name)

@@ -1,11 +1,11 @@
 package dev.primacy.cli.output;
 
-import dev.primacy.cli.terminal.EnumText;
-import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.cli.terminal.EnumText;
+import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import java.util.ArrayList;
 import java.util.List;

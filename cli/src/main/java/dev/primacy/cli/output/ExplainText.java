@@ -1,9 +1,5 @@
 package dev.primacy.cli.output;
 
-import dev.primacy.cli.terminal.Columns;
-import dev.primacy.cli.terminal.EnumText;
-import dev.primacy.cli.terminal.Amounts;
-import dev.primacy.cli.terminal.TerminalCapabilities;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.api.v1.Choice;
@@ -20,7 +16,11 @@ import dev.primacy.api.v1.PhaseTime;
 import dev.primacy.api.v1.Position;
 import dev.primacy.api.v1.Ranked;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.cli.terminal.Amounts;
+import dev.primacy.cli.terminal.Columns;
 import dev.primacy.cli.terminal.Columns.Cell;
+import dev.primacy.cli.terminal.EnumText;
+import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import java.util.ArrayList;
 import java.util.List;
@@ -123,13 +123,13 @@ public final class ExplainText {
     };
   }
 
-  private void addEvidence(Observation sighting) {
+  private void addEvidence(Observation observation) {
     lines.add(
         "    %s: %s, %s before the decision"
             .formatted(
-                sighting.getObserver(),
-                EnumText.of(sighting.getSeen()),
-                Amounts.millis(sighting.getMillisAgo())));
+                observation.getObserver(),
+                EnumText.of(observation.getSeen()),
+                Amounts.millis(observation.getMillisAgo())));
   }
 
   private void addChoice(Choice choice) {
@@ -180,8 +180,8 @@ public final class ExplainText {
   }
 
   private static String fence(FencingEvidence fence) {
-    String whom = "epoch %d, %s: ".formatted(fence.getEpoch(), fence.getPrimary());
-    return whom
+    String prefix = "epoch %d, %s: ".formatted(fence.getEpoch(), fence.getPrimary());
+    return prefix
         + switch (fence.getKind()) {
           case FENCING_EVIDENCE_KIND_QUORUM_DETACHED ->
               "enough synchronous standbys are detached, "
@@ -216,30 +216,30 @@ public final class ExplainText {
   }
 
   private static String completeness(Completeness proof) {
-    String recruit = proof.getCandidate();
+    String candidate = proof.getCandidate();
     return "epoch %d: ".formatted(proof.getEpoch())
         + switch (proof.getKind()) {
           case COMPLETENESS_KIND_QUORUM_INTACT ->
               "enough synchronous standbys still hold what they acknowledged, "
                   + count(proof.getCount());
           case COMPLETENESS_KIND_LATER_TIMELINE ->
-              "%s holds WAL of the later epoch %d".formatted(recruit, proof.getLaterEpoch());
+              "%s holds WAL of the later epoch %d".formatted(candidate, proof.getLaterEpoch());
           case COMPLETENESS_KIND_LATER_POSITION ->
               "%s holds the WAL with which the later epoch %d began"
-                  .formatted(recruit, proof.getLaterEpoch());
+                  .formatted(candidate, proof.getLaterEpoch());
           case COMPLETENESS_KIND_LATER_MARKER ->
               "%s holds the epoch marker of the later epoch %d"
-                  .formatted(recruit, proof.getLaterEpoch());
+                  .formatted(candidate, proof.getLaterEpoch());
           case COMPLETENESS_KIND_OWN_PRIMARY ->
-              recruit + " was its primary, and its data are unchanged";
+              candidate + " was its primary, and its data are unchanged";
           case COMPLETENESS_KIND_FINAL_POSITION ->
               "%s holds all WAL up to %s, where its primary was stopped"
-                  .formatted(recruit, position(proof.getPosition()));
+                  .formatted(candidate, position(proof.getPosition()));
           case COMPLETENESS_KIND_FLOOR_HELD ->
               "rule %d waits for no standby; %s is at most %s behind the last known WAL%s"
                   .formatted(
                       proof.getRule(),
-                      recruit,
+                      candidate,
                       Amounts.bytes(proof.getDistanceBytes()),
                       proof.getUnseenBytes() == 0
                           ? ""
@@ -249,7 +249,7 @@ public final class ExplainText {
           case COMPLETENESS_KIND_LOSS_ACCEPTED ->
               "not proven; %s lacks %s, and %s accepted a loss of %d bytes"
                   .formatted(
-                      recruit,
+                      candidate,
                       !proof.hasDistanceBytes()
                           ? "an unknown amount of WAL"
                           : proof.getDistanceBytes() + " bytes of the last known WAL",

@@ -1,6 +1,5 @@
 package dev.primacy.cli.output;
 
-import dev.primacy.cli.terminal.Amounts;
 import dev.primacy.api.v1.FailoverFinding;
 import dev.primacy.api.v1.FailoverResponse;
 import dev.primacy.api.v1.ForcedFailover;
@@ -8,6 +7,7 @@ import dev.primacy.api.v1.Loss;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Position;
 import dev.primacy.api.v1.UnprovenRule;
+import dev.primacy.cli.terminal.Amounts;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -110,19 +110,23 @@ public final class ForcedFailoverText {
   }
 
   /** Returns what the operator confirmed when ordering the failover. */
-  static List<String> statements(ForcedFailover order) {
+  static List<String> statements(ForcedFailover request) {
     List<String> lines = new ArrayList<>();
-    if (order.getFromIsDown()) {
-      lines.add("%s confirmed that %s is down".formatted(order.getRequestedBy(), order.getFrom()));
+    if (request.getFromIsDown()) {
+      lines.add(
+          "%s confirmed that %s is down".formatted(request.getRequestedBy(), request.getFrom()));
     }
-    if (order.hasAcceptedBytes()) {
+    if (request.hasAcceptedBytes()) {
       lines.add(
           "%s accepted a loss of %d bytes%s"
               .formatted(
-                  order.getRequestedBy(),
-                  order.getAcceptedBytes(),
-                  order.hasSeen()
-                      ? " of the WAL of " + order.getFrom() + " up to " + position(order.getSeen())
+                  request.getRequestedBy(),
+                  request.getAcceptedBytes(),
+                  request.hasSeen()
+                      ? " of the WAL of "
+                          + request.getFrom()
+                          + " up to "
+                          + position(request.getSeen())
                       : ", while the real loss was unknown"));
     }
     return lines;

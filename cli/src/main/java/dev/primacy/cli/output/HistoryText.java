@@ -1,14 +1,14 @@
 package dev.primacy.cli.output;
 
-import dev.primacy.cli.terminal.Columns;
-import dev.primacy.cli.terminal.Amounts;
-import dev.primacy.cli.terminal.EnumText;
-import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.Loss;
 import dev.primacy.api.v1.OperationRecord;
-import dev.primacy.api.v1.OrderRecord;
+import dev.primacy.api.v1.RequestRecord;
+import dev.primacy.cli.terminal.Amounts;
+import dev.primacy.cli.terminal.Columns;
 import dev.primacy.cli.terminal.Columns.Cell;
+import dev.primacy.cli.terminal.EnumText;
+import dev.primacy.cli.terminal.TerminalCapabilities;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -17,7 +17,7 @@ import java.util.List;
 
 /**
  * The output of the {@code history} command: one line for each recorded change of primary, then one
- * for each order, oldest first.
+ * for each request, oldest first.
  */
 public final class HistoryText {
 
@@ -27,14 +27,14 @@ public final class HistoryText {
 
   public static List<String> of(HistoryResponse history, TerminalCapabilities style, ZoneId zone) {
     List<String> lines = new ArrayList<>(operations(history, style, zone));
-    if (history.getOrdersCount() > 0) {
+    if (history.getRequestsCount() > 0) {
       Columns columns = new Columns(style, "").head("ORDERED", "BY", "ORDER", "ANSWER");
-      for (OrderRecord order : history.getOrdersList()) {
+      for (RequestRecord request : history.getRequestsList()) {
         columns.row(
-            Cell.of(TIME.format(Instant.ofEpochMilli(order.getAtMillis()).atZone(zone))),
-            Cell.of(order.getBy()),
-            Cell.of(order.getOrder()),
-            Cell.of(order.getAnswer()));
+            Cell.of(TIME.format(Instant.ofEpochMilli(request.getAtMillis()).atZone(zone))),
+            Cell.of(request.getBy()),
+            Cell.of(request.getRequest()),
+            Cell.of(request.getAnswer()));
       }
       lines.add("");
       lines.addAll(columns.lines());

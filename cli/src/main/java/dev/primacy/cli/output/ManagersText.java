@@ -1,13 +1,13 @@
 package dev.primacy.cli.output;
 
-import dev.primacy.cli.terminal.Columns;
-import dev.primacy.cli.terminal.EnumText;
-import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.api.v1.LostCluster;
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.cli.terminal.Columns;
 import dev.primacy.cli.terminal.Columns.Cell;
+import dev.primacy.cli.terminal.EnumText;
+import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.primacy.cli.output;
 
-import dev.primacy.cli.terminal.EnumText;
 import dev.primacy.api.v1.OperationProblem;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.RebuildReason;
+import dev.primacy.cli.terminal.EnumText;
 
 /** Says what went wrong in an operation, and why a node's data is replaced. */
 public final class OperationProblemText {
@@ -70,7 +70,7 @@ public final class OperationProblemText {
           "diverged; too few other nodes hold its commits to risk a rewind";
       case REBUILD_REASON_MISSED_RECOVERY -> "it was missing when the managers were recovered";
       case REBUILD_REASON_WAL_REMOVED -> "the primary has removed WAL that it needs";
-      case REBUILD_REASON_ORDERED -> "an operator ordered it";
+      case REBUILD_REASON_ORDERED -> "an operator requested it";
       case REBUILD_REASON_UNSPECIFIED, UNRECOGNIZED ->
           "a reason unknown to this version of primacy";
     };

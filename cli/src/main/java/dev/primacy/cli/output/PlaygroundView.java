@@ -1,12 +1,12 @@
 package dev.primacy.cli.output;
 
-import dev.primacy.cli.terminal.Amounts;
-import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.cli.terminal.Amounts;
+import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
-import dev.primacy.localcluster.WriterLog.Failover;
+import dev.primacy.localcluster.WriterHistory.Failover;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.primacy.cli.output;
 
-import dev.primacy.cli.terminal.Amounts;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.cli.terminal.Amounts;
 import java.util.List;
 import java.util.Set;
 

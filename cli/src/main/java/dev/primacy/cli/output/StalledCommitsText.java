@@ -1,6 +1,5 @@
 package dev.primacy.cli.output;
 
-import dev.primacy.cli.terminal.Amounts;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.api.v1.Absence;
@@ -8,6 +7,7 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.CommitWait;
 import dev.primacy.api.v1.MissingSyncStandby;
 import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.cli.terminal.Amounts;
 import java.util.List;
 
 /** Explains to operators that commits hang, which standbys are missing, and what to do. */

@@ -1,9 +1,5 @@
 package dev.primacy.cli.output;
 
-import dev.primacy.cli.terminal.Columns;
-import dev.primacy.cli.terminal.EnumText;
-import dev.primacy.cli.terminal.Amounts;
-import dev.primacy.cli.terminal.TerminalCapabilities;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.api.v1.ClusterStatus;
@@ -16,7 +12,11 @@ import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.api.v1.Verdict;
+import dev.primacy.cli.terminal.Amounts;
+import dev.primacy.cli.terminal.Columns;
 import dev.primacy.cli.terminal.Columns.Cell;
+import dev.primacy.cli.terminal.EnumText;
+import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import java.util.ArrayList;
 import java.util.List;

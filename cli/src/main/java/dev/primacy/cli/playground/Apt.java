@@ -33,7 +33,7 @@ final class Apt {
             .with(Map.of("DEBIAN_FRONTEND", "noninteractive"))
             .onLine(System.err::println);
     try {
-      if (!apt.run(Deadline.in(LIMIT)).isGood()) {
+      if (!apt.run(Deadline.in(LIMIT)).succeeded()) {
         throw failed(command);
       }
     } catch (IOException e) {

@@ -10,7 +10,7 @@ import java.util.List;
 /** Reports each new epoch once, as soon as its primary is confirmed. */
 final class EpochAnnouncer {
 
-  private long told;
+  private long announcedEpoch;
 
   /** Returns one sentence for each epoch that was confirmed since the last call. */
   List<String> fresh(LocalCluster cluster) {
@@ -25,9 +25,9 @@ final class EpochAnnouncer {
     List<OperationRecord> fresh =
         operations.stream()
             .filter(operation -> operation.getOutcome() == Outcome.OUTCOME_CONFIRMED)
-            .filter(operation -> operation.getEpoch() > told)
+            .filter(operation -> operation.getEpoch() > announcedEpoch)
             .toList();
-    fresh.forEach(operation -> told = operation.getEpoch());
+    fresh.forEach(operation -> announcedEpoch = operation.getEpoch());
     return fresh.stream().map(EpochAnnouncer::sentence).toList();
   }
 

@@ -1,14 +1,14 @@
 package dev.primacy.cli.playground;
 
-import dev.primacy.cli.command.CommandContext;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.output.FailoverDelayText;
 import dev.primacy.cli.output.PlaygroundView;
 import dev.primacy.cli.terminal.TerminalCapabilities;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.Leftovers;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;
@@ -16,7 +16,7 @@ import dev.primacy.localcluster.OsUser;
 import dev.primacy.localcluster.Playground;
 import dev.primacy.localcluster.PlaygroundDiscoveryDirectory;
 import dev.primacy.localcluster.StartupCacheTraining;
-import dev.primacy.localcluster.WriterLog;
+import dev.primacy.localcluster.WriterHistory;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.nio.file.Path;
@@ -83,7 +83,7 @@ public final class PlaygroundCommand implements Runnable {
     Playground playground = new Playground(markers, keep);
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> stop(playground)));
     try {
-      LocalCluster cluster = playground.prepare(() -> wish(programs, user));
+      LocalCluster cluster = playground.prepare(() -> spec(programs, user));
       print(
           "the files are in %s; the processes run as user %s"
               .formatted(cluster.plan().directory(), user.name()));
@@ -95,14 +95,14 @@ public final class PlaygroundCommand implements Runnable {
     }
   }
 
-  private LocalClusterLayout.Wish wish(Path programs, OsUser user) {
-    return new LocalClusterLayout.Wish(
+  private LocalClusterLayout.Spec spec(Path programs, OsUser user) {
+    return new LocalClusterLayout.Spec(
         where.directory(), programs, user, nodes, async, Policy.Budget.DEFAULT.failovers(), false);
   }
 
   private void startAndWatch(Playground playground, LocalCluster cluster) {
     long begin = System.nanoTime();
-    WriterLog writer = playground.start(cluster, this::print);
+    WriterHistory writer = playground.start(cluster, this::print);
     announce(cluster, Duration.ofNanos(System.nanoTime() - begin));
     watch(playground, cluster, writer);
   }
@@ -125,17 +125,17 @@ public final class PlaygroundCommand implements Runnable {
     print("ready after %d s: primary %s; Ctrl-C stops it".formatted(took.toSeconds(), primary));
   }
 
-  private void watch(Playground playground, LocalCluster cluster, WriterLog writer) {
+  private void watch(Playground playground, LocalCluster cluster, WriterHistory writer) {
     if (shell.isTerminal()) {
       shell.out().print(ALTERNATE_SCREEN);
     }
     EpochAnnouncer epochs = new EpochAnnouncer();
     List<String> delays = List.of();
     while (!playground.isStopping()) {
-      List<WriterLog.Failover> fresh = writer.fresh();
+      List<WriterHistory.Failover> fresh = writer.fresh();
       List<String> restarted = playground.restartEnded(cluster);
       if (shell.isTerminal()) {
-        scene(cluster, writer).ifPresent(scene -> draw(playground, scene));
+        currentView(cluster, writer).ifPresent(currentView -> draw(playground, currentView));
       } else {
         restarted.forEach(name -> print(name + " ended and was restarted"));
         epochs.fresh(cluster).forEach(this::print);
@@ -161,7 +161,7 @@ public final class PlaygroundCommand implements Runnable {
     return now;
   }
 
-  private Optional<PlaygroundView> scene(LocalCluster cluster, WriterLog writer) {
+  private Optional<PlaygroundView> currentView(LocalCluster cluster, WriterHistory writer) {
     try {
       Optional<StatusResponse> status = cluster.status();
       if (status.isEmpty()) {
@@ -196,9 +196,9 @@ public final class PlaygroundCommand implements Runnable {
    * Overwrites the screen from the top left, line by line. This avoids the flicker of clearing it
    * first.
    */
-  private void draw(Playground playground, PlaygroundView scene) {
+  private void draw(Playground playground, PlaygroundView currentView) {
     StringBuilder frame = new StringBuilder("\033[H");
-    for (String line : scene.lines(style, ZoneId.systemDefault())) {
+    for (String line : currentView.lines(style, ZoneId.systemDefault())) {
       frame.append(line).append("\033[K\r\n");
     }
     frame.append("\033[J");

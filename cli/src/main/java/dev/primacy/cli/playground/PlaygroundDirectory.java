@@ -19,11 +19,11 @@ final class PlaygroundDirectory {
 
   private PlaygroundDirectory() {}
 
-  static Path choose(Optional<Path> wished) {
+  static Path choose(Optional<Path> preferred) {
     try {
       Path directory =
-          wished.isPresent()
-              ? usable(wished.get())
+          preferred.isPresent()
+              ? usable(preferred.get())
               : Files.createTempDirectory("primacy-").toRealPath();
       requireHarmless(directory);
       return directory;
@@ -34,9 +34,9 @@ final class PlaygroundDirectory {
     }
   }
 
-  private static Path usable(Path wished) throws IOException {
-    requireHarmless(wished.toAbsolutePath());
-    Path directory = Files.createDirectories(wished.toAbsolutePath()).toRealPath();
+  private static Path usable(Path preferred) throws IOException {
+    requireHarmless(preferred.toAbsolutePath());
+    Path directory = Files.createDirectories(preferred.toAbsolutePath()).toRealPath();
     try (Stream<Path> entries = Files.list(directory)) {
       if (entries.findAny().isPresent()) {
         throw new CommandFailure(

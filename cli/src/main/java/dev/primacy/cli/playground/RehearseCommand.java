@@ -43,7 +43,7 @@ public final class RehearseCommand implements Runnable {
     Leftovers.clean(markers, user, this::print);
     StartupCacheTraining.run(
         markers,
-        () -> new LocalClusterLayout.Wish(where.directory(), programs, user, NODES, false),
+        () -> new LocalClusterLayout.Spec(where.directory(), programs, user, NODES, false),
         this::print);
   }
 

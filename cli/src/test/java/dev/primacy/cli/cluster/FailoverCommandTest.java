@@ -1,9 +1,9 @@
 package dev.primacy.cli.cluster;
 
-import dev.primacy.cli.command.CommandFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.Outcome;
+import dev.primacy.cli.command.CommandFixture;
 import org.junit.jupiter.api.Test;
 
 final class FailoverCommandTest extends CommandFixture {

@@ -1,8 +1,8 @@
 package dev.primacy.cli.cluster;
 
-import dev.primacy.cli.command.CommandFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.cli.command.CommandFixture;
 import org.junit.jupiter.api.Test;
 
 final class RestartCommandTest extends CommandFixture {

@@ -1,11 +1,11 @@
 package dev.primacy.cli.cluster;
 
-import dev.primacy.cli.command.CommandFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.Outcome;
+import dev.primacy.cli.command.CommandFixture;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 

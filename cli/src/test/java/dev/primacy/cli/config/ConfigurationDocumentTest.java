@@ -26,7 +26,7 @@ final class ConfigurationDocumentTest {
     return text.substring(begin, text.indexOf("```", begin));
   }
 
-  private static EnvironmentOverrides read(String text, Findings findings) {
+  private static EnvironmentOverrides read(String text, ConfigurationProblems findings) {
     EnvironmentOverrides surroundings = new EnvironmentOverrides(Map.of());
     Yaml.file("docs", text, findings)
         .ifPresent(root ->
@@ -37,14 +37,14 @@ final class ConfigurationDocumentTest {
 
   @Test
   void theExampleHasNoProblem() throws IOException {
-    Findings findings = new Findings();
+    ConfigurationProblems findings = new ConfigurationProblems();
     read(example(), findings);
-    assertThat(findings.inOrder()).isEmpty();
+    assertThat(findings.sorted()).isEmpty();
   }
 
   @Test
   void everyKeyThatIsReadHasARowAndEveryRowAKey() throws IOException {
-    SortedSet<String> read = new TreeSet<>(read(example(), new Findings()).asked());
+    SortedSet<String> read = new TreeSet<>(read(example(), new ConfigurationProblems()).asked());
     // Those of one peer stand in the row of the list; those of one setting are PostgreSQL's.
     read.removeIf(name -> name.matches("PRIMACY_MANAGER_PEERS_.*|.*_PARAMETERS_.*"));
     List<MatchResult> rows = ROW.matcher(Files.readString(DOCUMENT)).results().toList();

@@ -32,7 +32,7 @@ final class LocalClusterConfigurationTest {
   void whatIsWrittenIsAConfigurationWithoutProblems() throws IOException {
     LocalClusterLayout plan =
         LocalClusterLayout.of(
-            new LocalClusterLayout.Wish(home.resolve("p"), programs(), CALLER, 3, false),
+            new LocalClusterLayout.Spec(home.resolve("p"), programs(), CALLER, 3, false),
             new OneHost());
     new LocalClusterConfigurationFiles(plan).write();
     for (PlannedManager manager : plan.managers()) {

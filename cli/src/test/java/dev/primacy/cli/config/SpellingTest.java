@@ -11,7 +11,8 @@ final class SpellingTest {
   @ParameterizedTest
   @CsvSource({"hots, host", "prot, port", "data_dri, data_dir", "colour,", "x,"})
   void findsOnlyWhatIsNear(String written, String meant) {
-    assertThat(Spelling.closest(written, List.of("data_dir", "host", "port")).orElse(null))
+    assertThat(
+            SpellingSuggestion.closest(written, List.of("data_dir", "host", "port")).orElse(null))
         .isEqualTo(meant);
   }
 }

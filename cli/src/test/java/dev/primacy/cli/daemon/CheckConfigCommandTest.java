@@ -1,8 +1,8 @@
 package dev.primacy.cli.daemon;
 
-import dev.primacy.cli.command.CommandFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.cli.command.CommandFixture;
 import dev.primacy.localcluster.PostgresPrograms;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,10 +1,10 @@
 package dev.primacy.cli.managers;
 
-import dev.primacy.cli.command.CommandContext;
-import dev.primacy.cli.FakeOperators;
-import dev.primacy.cli.Main;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.cli.FakeOperators;
+import dev.primacy.cli.Main;
+import dev.primacy.cli.command.CommandContext;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

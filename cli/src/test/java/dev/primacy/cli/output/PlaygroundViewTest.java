@@ -1,12 +1,12 @@
 package dev.primacy.cli.output;
 
-import dev.primacy.cli.terminal.TerminalCapabilities;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.HistoryResponse;
+import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.localcluster.AcknowledgedWriter.Comparison;
 import dev.primacy.localcluster.AcknowledgedWriter.Gap;
-import dev.primacy.localcluster.WriterLog.Failover;
+import dev.primacy.localcluster.WriterHistory.Failover;
 import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.List;

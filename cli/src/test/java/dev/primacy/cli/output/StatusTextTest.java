@@ -1,6 +1,5 @@
 package dev.primacy.cli.output;
 
-import dev.primacy.cli.terminal.TerminalCapabilities;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.Absence;
@@ -17,6 +16,7 @@ import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.api.v1.Verdict;
+import dev.primacy.cli.terminal.TerminalCapabilities;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -1,7 +1,5 @@
 package dev.primacy.cli.output;
 
-import dev.primacy.cli.terminal.EnumText;
-import dev.primacy.cli.terminal.TerminalCapabilities;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.CompletenessKind;
@@ -15,6 +13,8 @@ import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Position;
 import dev.primacy.api.v1.Timeline;
 import dev.primacy.api.v1.Verdict;
+import dev.primacy.cli.terminal.EnumText;
+import dev.primacy.cli.terminal.TerminalCapabilities;
 import java.time.ZoneOffset;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,12 +1,12 @@
 package dev.primacy.cli.output;
 
-import dev.primacy.cli.terminal.TerminalCapabilities;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.Absence;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.TakeoverObstacle;
+import dev.primacy.cli.terminal.TerminalCapabilities;
 import org.junit.jupiter.api.Test;
 
 final class WriteGapTextTest {

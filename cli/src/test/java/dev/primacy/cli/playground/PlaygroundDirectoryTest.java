@@ -17,8 +17,8 @@ final class PlaygroundDirectoryTest {
 
   @Test
   void aNewOneIsMade() {
-    Path wished = home.resolve("a/b");
-    assertThat(PlaygroundDirectory.choose(Optional.of(wished))).isDirectory();
+    Path preferred = home.resolve("a/b");
+    assertThat(PlaygroundDirectory.choose(Optional.of(preferred))).isDirectory();
   }
 
   @Test

@@ -1,11 +1,11 @@
 package dev.primacy.consensus.codec;
 
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.Entry.Change;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.log.v1.CommandProto;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.OperationMapper;
@@ -22,7 +22,7 @@ final class EntryCodec {
     return switch (entry.change()) {
       case Change.CreateCluster _, Change.RecoverCluster _ -> 1;
       case Change.InCluster in -> in.command() instanceof ReplicatedCommand.RemoveNode ? 2 : 1;
-      case Change.RecordOrder _, Change.DeleteCluster _ -> 2;
+      case Change.RecordRequest _, Change.DeleteCluster _ -> 2;
       // A build that does not know this level must stop here, because entries of that level may
       // follow.
       case Change.RaiseFeatureLevel(int level) -> level;
@@ -52,7 +52,8 @@ final class EntryCodec {
                   .setRecord(StateCodec.write(record))
                   .setGeneration(ValueMapper.write(generation))
                   .addAllGone(gone.stream().map(NodeId::name).toList()));
-      case Change.RecordOrder(var order) -> builder.setRecordOrder(OperationMapper.write(order));
+      case Change.RecordRequest(var request) ->
+          builder.setRecordRequest(OperationMapper.write(request));
       case Change.RaiseFeatureLevel(var level) ->
           builder.setRaiseFeatureLevel(CommandProto.RaiseFeatureLevel.newBuilder().setLevel(level));
     }
@@ -82,7 +83,8 @@ final class EntryCodec {
                   entry.getRecoverCluster().getGoneList().stream().map(NodeId::new).toList());
           case RAISE_FEATURE_LEVEL ->
               new Change.RaiseFeatureLevel(entry.getRaiseFeatureLevel().getLevel());
-          case RECORD_ORDER -> new Change.RecordOrder(OperationMapper.read(entry.getRecordOrder()));
+          case RECORD_REQUEST ->
+              new Change.RecordRequest(OperationMapper.read(entry.getRecordRequest()));
           case CHANGE_NOT_SET -> throw new IllegalArgumentException("unknown kind of entry");
         };
     return new Entry(change, entry.getAtMillis());
@@ -111,9 +113,10 @@ final class EntryCodec {
               CommandProto.BeginEpoch.newBuilder()
                   .setEpoch(epoch.number())
                   .setCause(OperationMapper.write(cause)));
-      case ReplicatedCommand.PrepareSwitchover(var order) ->
+      case ReplicatedCommand.PrepareSwitchover(var request) ->
           builder.setPrepareSwitchover(
-              CommandProto.PrepareSwitchover.newBuilder().setRequest(OperationMapper.write(order)));
+              CommandProto.PrepareSwitchover.newBuilder()
+                  .setRequest(OperationMapper.write(request)));
       case ReplicatedCommand.CancelSwitchover(var problem) ->
           builder.setCancel(
               CommandProto.CancelSwitchover.newBuilder()
@@ -122,10 +125,10 @@ final class EntryCodec {
           builder.setStopPrimary(CommandProto.StopPrimary.newBuilder().setEpoch(epoch.number()));
       case ReplicatedCommand.BeginSwitchoverEpoch candidate ->
           builder.setBeginSwitchoverEpoch(write(candidate));
-      case ReplicatedCommand.BeginForcedFailover(var order, var cause) ->
+      case ReplicatedCommand.BeginForcedFailover(var request, var cause) ->
           builder.setForce(
               CommandProto.BeginForcedFailover.newBuilder()
-                  .setRequest(OperationMapper.write(order))
+                  .setRequest(OperationMapper.write(request))
                   .setCause(OperationMapper.write(cause)));
       case ReplicatedCommand.MeasureLoss(var operation, var primary, var bytes) ->
           builder.setMeasureLoss(

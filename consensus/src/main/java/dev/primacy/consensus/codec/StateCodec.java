@@ -1,24 +1,24 @@
 package dev.primacy.consensus.codec;
 
 import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.id.Epoch;
+import dev.primacy.core.cluster.Node;
+import dev.primacy.core.cluster.Nodes;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule.Floor;
-import dev.primacy.core.cluster.Node;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.cluster.Nodes;
-import dev.primacy.core.operation.Operation;
-import dev.primacy.core.wal.Position;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
-import dev.primacy.wire.EnumMapping;
 import dev.primacy.log.v1.StateProto;
 import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.EnumMapping;
 import dev.primacy.wire.OperationMapper;
 import dev.primacy.wire.ValueMapper;
 import java.util.Optional;
@@ -50,7 +50,7 @@ final class StateCodec {
                 .setGeneration(ValueMapper.write(last.generation()))
                 .setEpoch(last.epoch().number())
                 .setRevision(last.revision()));
-    states.orders().forEach(order -> builder.addOrders(OperationMapper.write(order)));
+    states.requests().forEach(request -> builder.addRequests(OperationMapper.write(request)));
     return builder.build();
   }
 
@@ -73,7 +73,7 @@ final class StateCodec {
         byId,
         deleted,
         states.getFeatureLevel(),
-        states.getOrdersList().stream().map(OperationMapper::read).toList());
+        states.getRequestsList().stream().map(OperationMapper::read).toList());
   }
 
   static StateProto.ClusterState write(ClusterState state) {
@@ -91,7 +91,7 @@ final class StateCodec {
     if (!state.generation().equals(RecoveryGeneration.FIRST)) {
       builder.setGeneration(ValueMapper.write(state.generation()));
     }
-    state.reigns().forEach(reign -> builder.addPrimaryEpochs(write(reign)));
+    state.primaryEpochs().forEach(primaryEpoch -> builder.addPrimaryEpochs(write(primaryEpoch)));
     state.nodes().byId().forEach((id, node) -> builder.addNodes(write(id, node)));
     state.history().forEach(record -> builder.addHistory(OperationMapper.write(record)));
     return builder.build();
@@ -123,15 +123,15 @@ final class StateCodec {
           builder.setBootstrapping(StateProto.Operation.Bootstrapping.getDefaultInstance());
       case Operation.Steady _ ->
           builder.setSteady(StateProto.Operation.Steady.getDefaultInstance());
-      case Operation.PreparingSwitchover(Switchover order, long index) ->
+      case Operation.PreparingSwitchover(Switchover request, long index) ->
           builder.setPreparingSwitchover(
               StateProto.Operation.PreparingSwitchover.newBuilder()
-                  .setRequest(OperationMapper.write(order))
+                  .setRequest(OperationMapper.write(request))
                   .setIndex(index));
-      case Operation.StoppingPrimary(Switchover order, long index) ->
+      case Operation.StoppingPrimary(Switchover request, long index) ->
           builder.setStoppingPrimary(
               StateProto.Operation.StoppingPrimary.newBuilder()
-                  .setRequest(OperationMapper.write(order))
+                  .setRequest(OperationMapper.write(request))
                   .setIndex(index));
       case Operation.ChoosingPrimary begun -> builder.setChoosingPrimary(write(begun));
       case Operation.Promoting(PrimaryChoice choice, long index) ->
@@ -185,34 +185,34 @@ final class StateCodec {
             : Optional.empty());
   }
 
-  private static StateProto.PrimaryEpoch write(Reign reign) {
+  private static StateProto.PrimaryEpoch write(PrimaryEpoch primaryEpoch) {
     var builder =
         StateProto.PrimaryEpoch.newBuilder()
-            .setEpoch(reign.epoch().number())
-            .setPrimary(reign.primary().name())
-            .setOrigin(ApiEnums.ORIGIN.write(reign.origin()))
-            .setDecision(reign.decision())
-            .setTimeline(ValueMapper.write(reign.timeline()))
-            .setSyncStandbyGrant(reign.grant())
-            .setStart(ValueMapper.write(reign.start()))
-            .setLineage(ValueMapper.write(reign.lineage()))
-            .setFenced(reign.fenced());
-    reign.rules().forEach(rule -> builder.addRules(write(rule)));
+            .setEpoch(primaryEpoch.epoch().number())
+            .setPrimary(primaryEpoch.primary().name())
+            .setOrigin(ApiEnums.ORIGIN.write(primaryEpoch.origin()))
+            .setDecision(primaryEpoch.decision())
+            .setTimeline(ValueMapper.write(primaryEpoch.timeline()))
+            .setSyncStandbyGrant(primaryEpoch.grant())
+            .setStart(ValueMapper.write(primaryEpoch.start()))
+            .setLineage(ValueMapper.write(primaryEpoch.lineage()))
+            .setFenced(primaryEpoch.fenced());
+    primaryEpoch.rules().forEach(rule -> builder.addRules(write(rule)));
     return builder.build();
   }
 
-  private static Reign read(StateProto.PrimaryEpoch reign) {
-    return new Reign(
-        new Epoch(reign.getEpoch()),
-        new NodeId(reign.getPrimary()),
-        ApiEnums.ORIGIN.read(reign.getOrigin()),
-        reign.getDecision(),
-        ValueMapper.read(reign.getTimeline()),
-        reign.getSyncStandbyGrant(),
-        ValueMapper.read(reign.getStart()),
-        ValueMapper.read(reign.getLineage()),
-        reign.getRulesList().stream().map(StateCodec::read).toList(),
-        reign.getFenced());
+  private static PrimaryEpoch read(StateProto.PrimaryEpoch primaryEpoch) {
+    return new PrimaryEpoch(
+        new Epoch(primaryEpoch.getEpoch()),
+        new NodeId(primaryEpoch.getPrimary()),
+        ApiEnums.ORIGIN.read(primaryEpoch.getOrigin()),
+        primaryEpoch.getDecision(),
+        ValueMapper.read(primaryEpoch.getTimeline()),
+        primaryEpoch.getSyncStandbyGrant(),
+        ValueMapper.read(primaryEpoch.getStart()),
+        ValueMapper.read(primaryEpoch.getLineage()),
+        primaryEpoch.getRulesList().stream().map(StateCodec::read).toList(),
+        primaryEpoch.getFenced());
   }
 
   private static StateProto.Node write(NodeId id, Node node) {
@@ -220,7 +220,7 @@ final class StateCodec {
         StateProto.Node.newBuilder()
             .setId(id.name())
             .setSettings(ValueMapper.write(node.settings()))
-            .setEnrolled(node.enrolled());
+            .setEnrolled(node.registrationIndex());
     node.grant().ifPresent(grant -> builder.setSyncStandbyGrant(ValueMapper.write(grant)));
     node.rebuild()
         .ifPresent(rebuild ->

@@ -35,10 +35,10 @@ public final class KnownLeader {
   }
 
   /** A leader, and the term in which it leads. */
-  record Held(Member leader, long term) {}
+  record LeaderTerm(Member leader, long term) {}
 
   /** The leader that this member follows, if it follows one. */
-  Optional<Held> held() throws IOException {
+  Optional<LeaderTerm> current() throws IOException {
     RaftServer.Division division = division();
     DivisionInfo info = division.getInfo();
     long term = info.getCurrentTerm();
@@ -49,7 +49,7 @@ public final class KnownLeader {
       return Optional.empty();
     }
     return Optional.ofNullable(division.getRaftConf().getPeer(leader))
-        .map(peer -> new Held(Member.of(peer), term));
+        .map(peer -> new LeaderTerm(Member.of(peer), term));
   }
 
   /** All voting members, including this one. */
@@ -76,7 +76,7 @@ public final class KnownLeader {
    * terms, votes and logs as always. It only breaks the assumption behind a leader's lease, which
    * is switched off.
    */
-  boolean claim(Held from) throws IOException {
+  boolean claim(LeaderTerm from) throws IOException {
     RaftPeerId leader = RaftPeerId.valueOf(from.leader().peerId());
     return server
         .get()

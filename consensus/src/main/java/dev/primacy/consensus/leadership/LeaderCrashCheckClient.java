@@ -1,10 +1,10 @@
 package dev.primacy.consensus.leadership;
 
 import dev.primacy.consensus.Member;
+import dev.primacy.consensus.leadership.KnownLeader.LeaderTerm;
+import dev.primacy.consensus.leadership.LeaderSuccession.Survivor;
 import dev.primacy.consensus.transport.LeaderCrashCheckService;
 import dev.primacy.consensus.transport.RaftPortSecurity;
-import dev.primacy.consensus.leadership.KnownLeader.Held;
-import dev.primacy.consensus.leadership.LeaderSuccession.Survivor;
 import dev.primacy.raft.v1.LeaderCheckRequest;
 import dev.primacy.raft.v1.LeaderCheckResponse;
 import dev.primacy.tls.TlsFiles;
@@ -61,19 +61,22 @@ public final class LeaderCrashCheckClient implements AutoCloseable {
    * Returns the members that find the leader gone. Waits for the slowest answer, but not beyond the
    * deadline.
    */
-  List<Survivor> whoFindGone(String asker, Held held, Collection<Member> members) {
+  List<Survivor> membersConfirmingCrash(
+      String asker, LeaderTerm leaderTerm, Collection<Member> members) {
     LeaderCheckRequest question =
         LeaderCheckRequest.newBuilder()
             .setAsker(asker)
-            .setLeader(held.leader().peerId())
-            .setTerm(held.term())
+            .setLeader(leaderTerm.leader().peerId())
+            .setTerm(leaderTerm.term())
             .build();
     List<CompletableFuture<Optional<Survivor>>> asked = new ArrayList<>();
     for (Member member : members) {
       asked.add(
           ask(member, question)
-              .thenApply(told ->
-                  told.getGone() ? Optional.of(survivor(member, told)) : Optional.<Survivor>empty())
+              .thenApply(response ->
+                  response.getGone()
+                      ? Optional.of(survivor(member, response))
+                      : Optional.<Survivor>empty())
               .exceptionally(_ -> Optional.empty()));
     }
     return asked.stream().map(CompletableFuture::join).flatMap(Optional::stream).toList();
@@ -82,19 +85,19 @@ public final class LeaderCrashCheckClient implements AutoCloseable {
   private CompletableFuture<LeaderCheckResponse> ask(Member member, LeaderCheckRequest question) {
     ManagedChannel channel = channel(member);
     channel.resetConnectBackoff();
-    Answered answered = new Answered();
+    ResponseObserver answered = new ResponseObserver();
     ClientCalls.asyncUnaryCall(
         channel.newCall(
-            LeaderCrashCheckService.TESTIFY,
+            LeaderCrashCheckService.CHECK_LEADER,
             CallOptions.DEFAULT.withDeadlineAfter(DEADLINE_MILLIS, TimeUnit.MILLISECONDS)),
         question,
         answered);
-    return answered.testimony;
+    return answered.result;
   }
 
-  private static Survivor survivor(Member member, LeaderCheckResponse told) {
+  private static Survivor survivor(Member member, LeaderCheckResponse response) {
     return new Survivor(
-        member.peerId(), TermIndex.valueOf(told.getLastTerm(), told.getLastIndex()));
+        member.peerId(), TermIndex.valueOf(response.getLastTerm(), response.getLastIndex()));
   }
 
   private ManagedChannel channel(Member member) {
@@ -112,23 +115,23 @@ public final class LeaderCrashCheckClient implements AutoCloseable {
     channels.values().forEach(ManagedChannel::shutdownNow);
   }
 
-  private static final class Answered implements StreamObserver<LeaderCheckResponse> {
+  private static final class ResponseObserver implements StreamObserver<LeaderCheckResponse> {
 
-    private final CompletableFuture<LeaderCheckResponse> testimony = new CompletableFuture<>();
+    private final CompletableFuture<LeaderCheckResponse> result = new CompletableFuture<>();
 
     @Override
-    public void onNext(LeaderCheckResponse told) {
-      testimony.complete(told);
+    public void onNext(LeaderCheckResponse response) {
+      result.complete(response);
     }
 
     @Override
     public void onError(Throwable failure) {
-      testimony.completeExceptionally(failure);
+      result.completeExceptionally(failure);
     }
 
     @Override
     public void onCompleted() {
-      testimony.completeExceptionally(new IllegalStateException("answered without a word"));
+      result.completeExceptionally(new IllegalStateException("answered without a word"));
     }
   }
 }

@@ -1,7 +1,7 @@
 package dev.primacy.consensus.leadership;
 
 import dev.primacy.consensus.Member;
-import dev.primacy.consensus.leadership.KnownLeader.Held;
+import dev.primacy.consensus.leadership.KnownLeader.LeaderTerm;
 import dev.primacy.consensus.leadership.LeaderSuccession.Agreed;
 import dev.primacy.consensus.leadership.LeaderSuccession.NotAgreed;
 import dev.primacy.consensus.leadership.LeaderSuccession.Survivor;
@@ -34,35 +34,35 @@ import org.slf4j.LoggerFactory;
  */
 public final class LeaderCrashDetector extends ServerTransportFilter implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(LeaderCrashDetector.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(LeaderCrashDetector.class);
 
   /** Check several times: a dying process may lose its connections before its listening socket. */
-  private static final int LOOKS = 8;
+  private static final int CHECKS = 8;
 
-  private static final long MILLIS_BETWEEN_LOOKS = 25;
+  private static final long MILLIS_BETWEEN_CHECKS = 25;
 
   /** Longer than the election of the previous survivor in the order takes. */
   static final long STAGGER_MILLIS = 300;
 
-  private final KnownLeader seat;
-  private final Function<Member, PortProbeResult> doors;
-  private final LeaderCrashCheckClient witnesses;
-  private final ScheduledExecutorService clock;
-  private final AtomicBoolean told = new AtomicBoolean();
+  private final KnownLeader knownLeader;
+  private final Function<Member, PortProbeResult> portProbe;
+  private final LeaderCrashCheckClient checkClient;
+  private final ScheduledExecutorService scheduler;
+  private final AtomicBoolean checkRequested = new AtomicBoolean();
 
   // Only the clock's thread uses these fields.
-  private int looksLeft;
+  private int checksLeft;
   private long claimedTerm = -1;
 
   public LeaderCrashDetector(
       String name,
-      KnownLeader seat,
-      Function<Member, PortProbeResult> doors,
-      LeaderCrashCheckClient witnesses) {
-    this.witnesses = witnesses;
-    this.seat = seat;
-    this.doors = doors;
-    clock =
+      KnownLeader knownLeader,
+      Function<Member, PortProbeResult> portProbe,
+      LeaderCrashCheckClient checkClient) {
+    this.checkClient = checkClient;
+    this.knownLeader = knownLeader;
+    this.portProbe = portProbe;
+    scheduler =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name(name + "-log-leader").daemon().factory());
   }
@@ -71,39 +71,43 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
   public void transportTerminated(@Nullable Attributes transport) {
     // gRPC passes null if the handshake never ended. Outsiders must not make this member probe the
     // leader.
-    if (transport != null && told.compareAndSet(false, true)) {
-      later(this::startLooking, 0);
+    if (transport != null && checkRequested.compareAndSet(false, true)) {
+      later(this::startChecks, 0);
     }
   }
 
-  private void startLooking() {
-    told.set(false);
-    boolean looking = looksLeft > 0;
-    looksLeft = LOOKS;
-    if (!looking) {
-      look();
+  private void startChecks() {
+    checkRequested.set(false);
+    boolean checking = checksLeft > 0;
+    checksLeft = CHECKS;
+    if (!checking) {
+      check();
     }
   }
 
-  private void look() {
-    looksLeft--;
+  private void check() {
+    checksLeft--;
     attempt(() -> {
-      Optional<Held> held = seat.held();
-      if (held.isPresent() && held.get().term() > claimedTerm) {
-        lookAfter(held.get());
+      Optional<LeaderTerm> leaderTerm = knownLeader.current();
+      if (leaderTerm.isPresent() && leaderTerm.get().term() > claimedTerm) {
+        checkLeader(leaderTerm.get());
       }
     });
-    if (looksLeft > 0) {
-      later(this::look, MILLIS_BETWEEN_LOOKS);
+    if (checksLeft > 0) {
+      later(this::check, MILLIS_BETWEEN_CHECKS);
     }
   }
 
-  private void lookAfter(Held held) throws IOException {
-    LeaderSuccession succession = succession(held);
-    LOG.debug("a connection broke; {} in term {}: {}", held.leader(), held.term(), succession);
+  private void checkLeader(LeaderTerm leaderTerm) throws IOException {
+    LeaderSuccession succession = succession(leaderTerm);
+    LOGGER.debug(
+        "a connection broke; {} in term {}: {}",
+        leaderTerm.leader(),
+        leaderTerm.term(),
+        succession);
     if (succession instanceof Agreed(int rank)) {
-      claimedTerm = held.term();
-      later(() -> attempt(() -> claim(held, rank)), rank * STAGGER_MILLIS);
+      claimedTerm = leaderTerm.term();
+      later(() -> attempt(() -> claim(leaderTerm, rank)), rank * STAGGER_MILLIS);
     }
   }
 
@@ -111,53 +115,62 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
    * Stands for election, unless the leader has changed. If it has not, all survivors that were to
    * stand earlier have failed.
    */
-  private void claim(Held held, int rank) throws IOException {
-    boolean agreed = rank == 0 || succession(held) instanceof Agreed;
-    if (agreed && seat.held().filter(held::equals).isPresent() && seat.claim(held)) {
-      LOG.info(
+  private void claim(LeaderTerm leaderTerm, int rank) throws IOException {
+    boolean agreed = rank == 0 || succession(leaderTerm) instanceof Agreed;
+    if (agreed
+        && knownLeader.current().filter(leaderTerm::equals).isPresent()
+        && knownLeader.claim(leaderTerm)) {
+      LOGGER.info(
           "the leader {} has ended, so this manager starts an election; its rank is {}",
-          held.leader(),
+          leaderTerm.leader(),
           rank);
     }
   }
 
-  private LeaderSuccession succession(Held held) throws IOException {
-    if (doors.apply(held.leader()) != PortProbeResult.SHUT) {
+  private LeaderSuccession succession(LeaderTerm leaderTerm) throws IOException {
+    if (portProbe.apply(leaderTerm.leader()) != PortProbeResult.CLOSED) {
       return new NotAgreed();
     }
-    Survivor self = seat.self();
-    List<Member> others = others(m -> !m.equals(held.leader()));
+    Survivor self = knownLeader.self();
+    List<Member> others = others(m -> !m.equals(leaderTerm.leader()));
     return LeaderSuccession.of(
-        self, witnesses.whoFindGone(self.peerId(), held, others), seat.members().size());
+        self,
+        checkClient.membersConfirmingCrash(self.peerId(), leaderTerm, others),
+        knownLeader.members().size());
   }
 
   /** Answers another member's question whether the leader is gone. */
-  public LeaderCheckResponse testify(LeaderCheckRequest question) {
-    LeaderCheckResponse.Builder testimony = LeaderCheckResponse.newBuilder();
+  public LeaderCheckResponse answerCheck(LeaderCheckRequest question) {
+    LeaderCheckResponse.Builder response = LeaderCheckResponse.newBuilder();
     attempt(() -> {
-      Optional<Held> held = seat.held().filter(h -> isAbout(question, h));
-      if (held.isPresent() && doors.apply(held.get().leader()) == PortProbeResult.SHUT) {
-        Survivor self = seat.self();
-        testimony
+      Optional<LeaderTerm> leaderTerm = knownLeader.current().filter(h -> isAbout(question, h));
+      if (leaderTerm.isPresent()
+          && portProbe.apply(leaderTerm.get().leader()) == PortProbeResult.CLOSED) {
+        Survivor self = knownLeader.self();
+        response
             .setGone(true)
             .setLastTerm(self.last().getTerm())
             .setLastIndex(self.last().getIndex());
       }
     });
-    return testimony.build();
+    return response.build();
   }
 
-  private static boolean isAbout(LeaderCheckRequest question, Held held) {
-    return held.leader().peerId().equals(question.getLeader()) && held.term() == question.getTerm();
+  private static boolean isAbout(LeaderCheckRequest question, LeaderTerm leaderTerm) {
+    return leaderTerm.leader().peerId().equals(question.getLeader())
+        && leaderTerm.term() == question.getTerm();
   }
 
   /** Keeps the connections to the other members open. Called every second. */
   public void keepReady() {
-    attempt(() -> witnesses.keepReady(seat.self().peerId(), others(_ -> true)));
+    attempt(() -> checkClient.keepReady(knownLeader.self().peerId(), others(_ -> true)));
   }
 
   private List<Member> others(Predicate<Member> wanted) throws IOException {
-    return seat.members().stream().filter(m -> !seat.isSelf(m)).filter(wanted).toList();
+    return knownLeader.members().stream()
+        .filter(m -> !knownLeader.isSelf(m))
+        .filter(wanted)
+        .toList();
   }
 
   private interface Attempt {
@@ -169,21 +182,21 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
       attempt.make();
     } catch (IOException | RuntimeException e) {
       // A closing division throws exceptions. The election timeout still detects a lost leader.
-      LOG.warn("cannot check whether the leader has crashed: {}", e.toString());
+      LOGGER.warn("cannot check whether the leader has crashed: {}", e.toString());
     }
   }
 
   private void later(Runnable task, long millis) {
     try {
-      var _ = clock.schedule(task, millis, TimeUnit.MILLISECONDS);
+      var _ = scheduler.schedule(task, millis, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
-      LOG.debug("closed", e);
+      LOGGER.debug("closed", e);
     }
   }
 
   @Override
   public void close() {
-    clock.shutdownNow();
-    witnesses.close();
+    scheduler.shutdownNow();
+    checkClient.close();
   }
 }

@@ -11,7 +11,7 @@ public enum PortProbeResult {
   /** Accepted: the process exists. It may hang, since the kernel accepts connections for it. */
   OPEN,
   /** Refused: the host is up, but no process listens. */
-  SHUT,
+  CLOSED,
   /** Any other result, such as a host, network or name that does not answer. It proves nothing. */
   SILENT;
 
@@ -23,7 +23,7 @@ public enum PortProbeResult {
       return OPEN;
     } catch (ConnectException e) {
       // Within this short timeout, the operating system reports this error only for a refusal.
-      return SHUT;
+      return CLOSED;
     } catch (IOException e) {
       return SILENT;
     }

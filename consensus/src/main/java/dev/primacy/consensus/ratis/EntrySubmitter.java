@@ -1,15 +1,15 @@
 package dev.primacy.consensus.ratis;
 
-import dev.primacy.consensus.SubmissionResult;
-import dev.primacy.consensus.RaftSettings;
 import dev.primacy.consensus.Member;
-import dev.primacy.consensus.ratis.EntryResult.Result.Done;
-import dev.primacy.consensus.ratis.EntryResult.Result.Failed;
-import dev.primacy.consensus.ratis.EntryResult.Result.Outdated;
+import dev.primacy.consensus.RaftSettings;
+import dev.primacy.consensus.SubmissionResult;
 import dev.primacy.consensus.SubmissionResult.Applied;
 import dev.primacy.consensus.SubmissionResult.NotLeading;
 import dev.primacy.consensus.SubmissionResult.Refused;
 import dev.primacy.consensus.SubmissionResult.Unknown;
+import dev.primacy.consensus.ratis.EntryResult.Result.Done;
+import dev.primacy.consensus.ratis.EntryResult.Result.Failed;
+import dev.primacy.consensus.ratis.EntryResult.Result.Outdated;
 import dev.primacy.core.id.ManagerId;
 import java.io.IOException;
 import java.util.Optional;
@@ -45,7 +45,7 @@ final class EntrySubmitter implements AutoCloseable {
 
   // Lower than Ratis' own limit: an error from that limit does not say whether the entry is in the
   // log.
-  private final Semaphore room = new Semaphore(RaftSettings.PENDING_LIMIT - 8);
+  private final Semaphore permits = new Semaphore(RaftSettings.PENDING_LIMIT - 8);
   private final ClientId client = ClientId.randomId();
   private final AtomicLong calls = new AtomicLong();
   private final ExecutorService sender;
@@ -69,14 +69,14 @@ final class EntrySubmitter implements AutoCloseable {
           "the entry has %d bytes, the longest allowed %d"
               .formatted(entry.length, RaftSettings.ENTRY_LIMIT));
     }
-    if (!room.tryAcquire()) {
+    if (!permits.tryAcquire()) {
       return refused("too many entries wait to be committed");
     }
     CompletableFuture<SubmissionResult<R>> answer = new CompletableFuture<>();
     try {
       sender.execute(() -> send(entry, answer));
     } catch (RejectedExecutionException e) {
-      room.release();
+      permits.release();
       return refused("the log is closed");
     }
     return answer
@@ -99,10 +99,10 @@ final class EntrySubmitter implements AutoCloseable {
       // Ratis also throws while it closes. The submission knows whether it reached the log.
       reply = CompletableFuture.failedFuture(e);
     }
-    reply.whenComplete((told, failure) -> {
-      room.release();
+    reply.whenComplete((response, failure) -> {
+      permits.release();
       SubmissionResult<R> result =
-          failure == null ? read(submission, told) : failed(submission, failure);
+          failure == null ? read(submission, response) : failed(submission, failure);
       events.run(() -> answer.complete(result));
     });
   }
@@ -119,13 +119,13 @@ final class EntrySubmitter implements AutoCloseable {
   }
 
   @SuppressWarnings("unchecked") // the caller knows the result type of its entry
-  private static <R> SubmissionResult<R> read(Submission submission, RaftClientReply told) {
-    if (!told.isSuccess()) {
-      return failed(submission, told.getException());
+  private static <R> SubmissionResult<R> read(Submission submission, RaftClientReply response) {
+    if (!response.isSuccess()) {
+      return failed(submission, response.getException());
     }
-    EntryResult receipt = (EntryResult) told.getMessage();
+    EntryResult receipt = (EntryResult) response.getMessage();
     return switch (receipt.result()) {
-      case Done(Object result) -> new Applied<>(told.getLogIndex(), receipt.term(), (R) result);
+      case Done(Object result) -> new Applied<>(response.getLogIndex(), receipt.term(), (R) result);
       case Failed() ->
           new Refused<>(
               "applying the entry failed on every manager, which is a bug; see their logs");

@@ -19,7 +19,7 @@ interface MemberTestHooks {
   }
 
   /** Tries to connect to the member's Raft port. */
-  default PortProbeResult door(Member member) {
+  default PortProbeResult portProbe(Member member) {
     return PortProbeResult.of(member);
   }
 

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  */
 final class RaftEvents<S> implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(RaftEvents.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(RaftEvents.class);
 
   /**
    * There are only a few events per second, so a queue of this length means that a listener hangs.
@@ -30,7 +30,7 @@ final class RaftEvents<S> implements AutoCloseable {
 
   private final Deque<Event> queue = new ArrayDeque<>();
   private final List<LogListener<S>> listeners = new CopyOnWriteArrayList<>();
-  private final List<LogListener<S>> toBeTold = new CopyOnWriteArrayList<>(); // of a failure
+  private final List<LogListener<S>> awaitingFailure = new CopyOnWriteArrayList<>(); // of a failure
   private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
   private final Thread thread;
   private boolean closed;
@@ -43,7 +43,7 @@ final class RaftEvents<S> implements AutoCloseable {
   private sealed interface Event {
     record Applied<S>(Published<S> published) implements Event {}
 
-    record Other(Runnable told) implements Event {}
+    record Other(Runnable task) implements Event {}
   }
 
   RaftEvents(String name) {
@@ -56,11 +56,11 @@ final class RaftEvents<S> implements AutoCloseable {
   }
 
   void leads(long term) {
-    run(() -> tellLeadership(OptionalLong.of(term)));
+    run(() -> notifyLeadership(OptionalLong.of(term)));
   }
 
   void follows() {
-    run(() -> tellLeadership(OptionalLong.empty()));
+    run(() -> notifyLeadership(OptionalLong.empty()));
   }
 
   /**
@@ -70,10 +70,10 @@ final class RaftEvents<S> implements AutoCloseable {
    *     older than the events that it corrects, and a leader would never hear that it leads
    */
   void correct(Supplier<OptionalLong> ledTerm) {
-    run(() -> tellLeadership(ledTerm.get()));
+    run(() -> notifyLeadership(ledTerm.get()));
   }
 
-  private void tellLeadership(OptionalLong term) {
+  private void notifyLeadership(OptionalLong term) {
     if (leadsIn.equals(term)) {
       return;
     }
@@ -103,16 +103,16 @@ final class RaftEvents<S> implements AutoCloseable {
       leadsIn.ifPresent(listener::leads);
       listeners.add(listener);
     });
-    toBeTold.add(listener);
+    awaitingFailure.add(listener);
     String reason = failure.get();
     if (reason != null) {
-      tell(reason);
+      notifyListeners(reason);
     }
   }
 
-  /** Runs {@code told} after all events that were posted before it. */
-  void run(Runnable told) {
-    post(new Event.Other(told));
+  /** Runs {@code task} after all events that were posted before it. */
+  void run(Runnable task) {
+    post(new Event.Other(task));
   }
 
   /**
@@ -123,17 +123,17 @@ final class RaftEvents<S> implements AutoCloseable {
     if (isClosed() || !failure.compareAndSet(null, reason)) {
       return;
     }
-    LOG.error("this manager can no longer take part in the Raft group: {}", reason);
-    tell(reason);
+    LOGGER.error("this manager can no longer take part in the Raft group: {}", reason);
+    notifyListeners(reason);
   }
 
-  private void tell(String reason) {
-    Thread.ofPlatform().name("log-failed").daemon().start(() -> tellEachOnce(reason));
+  private void notifyListeners(String reason) {
+    Thread.ofPlatform().name("log-failed").daemon().start(() -> notifyEachOnce(reason));
   }
 
-  private void tellEachOnce(String reason) {
-    for (LogListener<S> listener : List.copyOf(toBeTold)) {
-      if (toBeTold.remove(listener)) {
+  private void notifyEachOnce(String reason) {
+    for (LogListener<S> listener : List.copyOf(awaitingFailure)) {
+      if (awaitingFailure.remove(listener)) {
         listener.failed(reason);
       }
     }
@@ -160,20 +160,20 @@ final class RaftEvents<S> implements AutoCloseable {
     try {
       for (Event event = next(); event != null; event = next()) {
         switch (event) {
-          case Event.Applied<?> applied -> tellApplied(applied);
-          case Event.Other other -> other.told().run();
+          case Event.Applied<?> applied -> notifyApplied(applied);
+          case Event.Other other -> other.task().run();
         }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
-      LOG.error("a listener of the Raft log failed", e);
+      LOGGER.error("a listener of the Raft log failed", e);
       fail("a listener of the Raft log failed: " + e);
     }
   }
 
   @SuppressWarnings("unchecked") // only applied() creates these
-  private void tellApplied(Event.Applied<?> event) {
+  private void notifyApplied(Event.Applied<?> event) {
     Published<S> next = ((Event.Applied<S>) event).published();
     published = next;
     listeners.forEach(listener -> listener.applied(next.state(), next.index(), next.term()));

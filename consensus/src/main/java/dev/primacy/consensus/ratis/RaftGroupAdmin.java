@@ -1,7 +1,7 @@
 package dev.primacy.consensus.ratis;
 
-import dev.primacy.consensus.Member;
 import dev.primacy.consensus.GroupChangeResult;
+import dev.primacy.consensus.Member;
 import dev.primacy.core.id.ManagerId;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,22 +1,22 @@
 package dev.primacy.consensus.ratis;
 
-import dev.primacy.consensus.SubmissionResult;
-import dev.primacy.consensus.leadership.LeaderCrashCheckClient;
-import dev.primacy.consensus.ReplicatedLog;
-import dev.primacy.consensus.StateMachineCodec;
+import dev.primacy.consensus.AppliedState;
+import dev.primacy.consensus.GroupChangeResult;
 import dev.primacy.consensus.LogListener;
-import dev.primacy.consensus.transport.LeaderCrashCheckService;
-import dev.primacy.consensus.leadership.LeaderCrashDetector;
-import dev.primacy.consensus.ReplicatedStateMachine;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.Member;
-import dev.primacy.consensus.GroupChangeResult;
-import dev.primacy.consensus.AppliedState;
-import dev.primacy.consensus.storage.RaftDirectory;
-import dev.primacy.consensus.transport.RaftPortLimiter;
-import dev.primacy.consensus.leadership.KnownLeader;
-import dev.primacy.consensus.transport.RaftPortSecurity;
+import dev.primacy.consensus.ReplicatedLog;
+import dev.primacy.consensus.ReplicatedStateMachine;
+import dev.primacy.consensus.StateMachineCodec;
+import dev.primacy.consensus.SubmissionResult;
 import dev.primacy.consensus.SubmissionResult.Proof;
+import dev.primacy.consensus.leadership.KnownLeader;
+import dev.primacy.consensus.leadership.LeaderCrashCheckClient;
+import dev.primacy.consensus.leadership.LeaderCrashDetector;
+import dev.primacy.consensus.storage.RaftDirectory;
+import dev.primacy.consensus.transport.LeaderCrashCheckService;
+import dev.primacy.consensus.transport.RaftPortLimiter;
+import dev.primacy.consensus.transport.RaftPortSecurity;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
@@ -45,7 +45,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   private final StateMachineCodec<E, S, R> entries;
   private final RaftEvents<S> events;
   private final RatisStateMachine<E, S, R> replicated;
-  private final LeaderCrashDetector leaders;
+  private final LeaderCrashDetector crashDetector;
   private final RaftServer server;
   private final EntrySubmitter submissions;
   private final LeadershipConfirmer confirmations;
@@ -62,19 +62,19 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
       RaftDirectory directory,
       ReplicatedStateMachine<E, S, R> machine,
       Optional<TlsFiles> tls,
-      MemberTestHooks around)
+      MemberTestHooks hooks)
       throws IOException {
     this.directory = directory;
     entries = new StateMachineCodec<>(machine);
     events = new RaftEvents<>(directory.self().id().name());
     replicated = new RatisStateMachine<>(machine, events, this::compareAmongManagers);
-    leaders =
+    crashDetector =
         new LeaderCrashDetector(
             directory.self().id().name(),
             new KnownLeader(this::server, directory.group().getGroupId()),
-            around::door,
+            hooks::portProbe,
             new LeaderCrashCheckClient(tls));
-    server = build(directory, replicated, leaders, tls, around);
+    server = build(directory, replicated, crashDetector, tls, hooks);
     submissions = new EntrySubmitter(server, directory.group().getGroupId(), events);
     confirmations = new LeadershipConfirmer(() -> submissions.submit(entries.confirmation()));
     admin = new RaftGroupAdmin(server, directory.group().getGroupId());
@@ -96,14 +96,14 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
       RaftDirectory directory,
       ReplicatedStateMachine<E, S, R> machine,
       Optional<TlsFiles> tls,
-      MemberTestHooks around)
+      MemberTestHooks hooks)
       throws IOException {
     keepRatisFromExiting();
-    RatisLog<E, S, R> log = create(directory, machine, tls, around);
+    RatisLog<E, S, R> log = create(directory, machine, tls, hooks);
     try {
       log.server.start();
       directory.formed();
-      log.repeat(EVERY_MILLIS, log::look);
+      log.repeat(EVERY_MILLIS, log::checkServer);
       StalledLeader stalls = new StalledLeader(log.server, directory.group(), log.admin);
       log.repeat(StalledDisk.EVERY_MILLIS, stalls::check);
       return log;
@@ -118,10 +118,10 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
       RaftDirectory directory,
       ReplicatedStateMachine<E, S, R> machine,
       Optional<TlsFiles> tls,
-      MemberTestHooks around)
+      MemberTestHooks hooks)
       throws IOException {
     try {
-      return new RatisLog<>(directory, machine, tls, around);
+      return new RatisLog<>(directory, machine, tls, hooks);
     } catch (IOException | RuntimeException e) {
       directory.close();
       throw e;
@@ -148,9 +148,9 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   private static RaftServer build(
       RaftDirectory directory,
       RatisStateMachine<?, ?, ?> replicated,
-      LeaderCrashDetector leaders,
+      LeaderCrashDetector crashDetector,
       Optional<TlsFiles> tls,
-      MemberTestHooks around)
+      MemberTestHooks hooks)
       throws IOException {
     Parameters parameters = new Parameters();
     tls.ifPresent(own -> GrpcConfigKeys.TLS.setConf(parameters, RaftPortSecurity.among(own)));
@@ -160,9 +160,9 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
           services
               .channelFactory(RaftPortLimiter::listener)
               .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
-              .addTransportFilter(leaders)
-              .addService(LeaderCrashCheckService.service(leaders::testify));
-          around.interceptors().forEach(services::intercept);
+              .addTransportFilter(crashDetector)
+              .addService(LeaderCrashCheckService.service(crashDetector::answerCheck));
+          hooks.interceptors().forEach(services::intercept);
           return services.intercept(
               new RaftPortSecurity.CallFilter()); // the last one is called first
         });
@@ -170,7 +170,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
         .setServerId(RaftPeerId.valueOf(directory.self().peerId()))
         .setGroup(directory.group())
         .setOption(StartupOption.RECOVER)
-        .setProperties(around.properties(directory.settings()))
+        .setProperties(hooks.properties(directory.settings()))
         .setParameters(parameters)
         .setStateMachine(replicated)
         .build();
@@ -226,7 +226,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     var _ = checks.scheduleWithFixedDelay(check, everyMillis, everyMillis, TimeUnit.MILLISECONDS);
   }
 
-  private void look() {
+  private void checkServer() {
     try {
       RaftServer.Division division = server.getDivision(directory.group().getGroupId());
       DivisionInfo info = division.getInfo();
@@ -240,7 +240,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
           Math.min(
               division.getRaftLog().getLastCommittedIndex(),
               division.getRaftLog().getFlushIndex()));
-      leaders.keepReady();
+      crashDetector.keepReady();
     } catch (IOException | RuntimeException e) {
       // A closed division throws exceptions. A division that cannot be checked is not trusted
       // either.
@@ -256,7 +256,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   public void close() {
     events.close();
     checks.shutdownNow();
-    leaders.close();
+    crashDetector.close();
     submissions.close();
     try {
       server.close();

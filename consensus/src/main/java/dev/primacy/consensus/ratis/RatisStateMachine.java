@@ -1,18 +1,18 @@
 package dev.primacy.consensus.ratis;
 
-import dev.primacy.consensus.StateMachineCodec;
-import dev.primacy.consensus.ReplicatedStateMachine;
-import dev.primacy.consensus.UnreadableException;
-import dev.primacy.consensus.storage.SnapshotFiles;
-import dev.primacy.consensus.Member;
 import dev.primacy.consensus.AppliedState;
 import dev.primacy.consensus.AppliedState.Checkpoint;
+import dev.primacy.consensus.Member;
+import dev.primacy.consensus.ReplicatedLog.Published;
+import dev.primacy.consensus.ReplicatedStateMachine;
+import dev.primacy.consensus.StateMachineCodec;
+import dev.primacy.consensus.StateMachineCodec.Step;
+import dev.primacy.consensus.UnreadableException;
 import dev.primacy.consensus.ratis.EntryResult.Result;
 import dev.primacy.consensus.ratis.EntryResult.Result.Done;
 import dev.primacy.consensus.ratis.EntryResult.Result.Failed;
 import dev.primacy.consensus.ratis.EntryResult.Result.Outdated;
-import dev.primacy.consensus.ReplicatedLog.Published;
-import dev.primacy.consensus.StateMachineCodec.Step;
+import dev.primacy.consensus.storage.SnapshotFiles;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Optional;
@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  */
 final class RatisStateMachine<E, S, R> extends BaseStateMachine {
 
-  private static final Logger LOG = LoggerFactory.getLogger(RatisStateMachine.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(RatisStateMachine.class);
 
   private final SnapshotFiles snapshots = new SnapshotFiles();
   private final StateMachineCodec<E, S, R> entries;
@@ -134,7 +134,7 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
         yield receipt(entry, new Done(result));
       }
       case Step.Failed<S>(var after, var bug) -> {
-        LOG.error(
+        LOGGER.error(
             "the log entry {} has no effect, because applying it failed", entry.getIndex(), bug);
         moveTo(after, entry.getTerm(), entry.getIndex());
         yield receipt(entry, new Failed());

@@ -1,8 +1,8 @@
 package dev.primacy.consensus.ratis;
 
-import dev.primacy.consensus.Member;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.LogStatus.Role;
+import dev.primacy.consensus.Member;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashMap;

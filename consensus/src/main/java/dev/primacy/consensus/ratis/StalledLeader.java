@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  */
 final class StalledLeader {
 
-  private static final Logger LOG = LoggerFactory.getLogger(StalledLeader.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(StalledLeader.class);
 
   /** A follower that has been silent for longer may itself be failing. */
   private static final long SILENT_MILLIS = 1_000;
@@ -47,7 +47,7 @@ final class StalledLeader {
         successor(RatisStatusReader.read(server, group)).ifPresent(this::handOver);
       }
     } catch (IOException | RuntimeException e) {
-      LOG.debug("the log is closing", e); // RatisLog reports a division that closed by itself
+      LOGGER.debug("the log is closing", e); // RatisLog reports a division that closed by itself
     }
   }
 
@@ -62,7 +62,7 @@ final class StalledLeader {
   }
 
   private void handOver(ManagerId to) {
-    LOG.warn(
+    LOGGER.warn(
         "the disk of this manager's data directory takes no more writes, so it cannot lead:"
             + " the Raft leadership moves to {}",
         to);

@@ -1,8 +1,8 @@
 package dev.primacy.consensus.storage;
 
-import dev.primacy.consensus.Member;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.primacy.consensus.Member;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RaftDirectory implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(RaftDirectory.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(RaftDirectory.class);
 
   /**
    * Name of the file that tells the next start to abandon the directory. It is moved last, so that
@@ -53,9 +53,9 @@ public final class RaftDirectory implements AutoCloseable {
   }
 
   /** The result of opening the directory. */
-  public sealed interface Opening {
+  public sealed interface OpenResult {
 
-    record Ready(RaftDirectory directory) implements Opening {}
+    record Ready(RaftDirectory directory) implements OpenResult {}
 
     /**
      * The directory cannot be used now. Nothing on disk was changed.
@@ -63,13 +63,13 @@ public final class RaftDirectory implements AutoCloseable {
      * @param reason why it cannot be used
      * @param fix what a person can do about it
      */
-    record Refused(String reason, String fix) implements Opening {}
+    record Refused(String reason, String fix) implements OpenResult {}
 
     /**
-     * This manager can no longer take part as the same member, because it may have lost a vote
-     * or an entry. It must be replaced. Nothing on disk was changed.
+     * This manager can no longer take part as the same member, because it may have lost a vote or
+     * an entry. It must be replaced. Nothing on disk was changed.
      */
-    record Lost(String reason) implements Opening {}
+    record Lost(String reason) implements OpenResult {}
   }
 
   /** Whether no manager has ever used the directory. A bootstrap makes sense only then. */
@@ -78,11 +78,11 @@ public final class RaftDirectory implements AutoCloseable {
   }
 
   /** Opens the directory of an existing member. This is the normal start. */
-  public static Opening recover(Path root, ManagerId self, String address) throws IOException {
+  public static OpenResult recover(Path root, ManagerId self, String address) throws IOException {
     if (!Files.isRegularFile(root.resolve("identity"))) {
-      return isUnused(root) ? new Opening.Lost(root + " is empty") : foreign(root);
+      return isUnused(root) ? new OpenResult.Lost(root + " is empty") : foreign(root);
     }
-    return holding(root, lock -> recoverLocked(root, self, address, lock));
+    return withLock(root, lock -> recoverLocked(root, self, address, lock));
   }
 
   /**
@@ -92,7 +92,7 @@ public final class RaftDirectory implements AutoCloseable {
    *
    * @param founding a number that no other bootstrap uses
    */
-  public static Opening bootstrap(Path root, ManagerId self, List<Member> members, long founding)
+  public static OpenResult bootstrap(Path root, ManagerId self, List<Member> members, long founding)
       throws IOException {
     Member member =
         members.stream()
@@ -100,7 +100,7 @@ public final class RaftDirectory implements AutoCloseable {
             .findFirst()
             .orElseThrow(() -> new IllegalArgumentException(self + " is not one of " + members));
     Files.createDirectories(root);
-    return holding(
+    return withLock(
         root,
         lock -> bootstrapLocked(root, MemberIdentity.founding(member, members, founding), lock));
   }
@@ -109,24 +109,24 @@ public final class RaftDirectory implements AutoCloseable {
    * Makes this manager a new member of an existing group. Files of an earlier member are moved
    * aside. Later starts use {@link #recover}.
    */
-  public static Opening join(Path root, Member self, UUID group) throws IOException {
+  public static OpenResult join(Path root, Member self, UUID group) throws IOException {
     Files.createDirectories(root);
-    return holding(
+    return withLock(
         root,
         lock -> {
           moveFilesAside(root);
           MemberIdentity joining = MemberIdentity.joining(self, group);
           joining.write(root.resolve("identity"));
-          return new Opening.Ready(new RaftDirectory(root, lock, joining));
+          return new OpenResult.Ready(new RaftDirectory(root, lock, joining));
         });
   }
 
   /** Makes the next start give up this membership. The process has to end for that. */
-  public static void orderToLeave(Path root) throws IOException {
+  public static void markToLeave(Path root) throws IOException {
     DurableFiles.write(root.resolve(LEAVE), "the group has lost its majority for good\n");
   }
 
-  public static boolean isToBeLeft(Path root) {
+  public static boolean isMarkedToLeave(Path root) {
     return Files.exists(root.resolve(LEAVE));
   }
 
@@ -172,14 +172,14 @@ public final class RaftDirectory implements AutoCloseable {
     return folder.resolve(Integer.toString(number));
   }
 
-  private static Opening bootstrapLocked(Path root, MemberIdentity founding, DirectoryLock lock)
+  private static OpenResult bootstrapLocked(Path root, MemberIdentity founding, DirectoryLock lock)
       throws IOException {
     if (Files.exists(root.resolve("identity"))) {
       MemberIdentity found = MemberIdentity.read(root.resolve("identity"));
       // An interrupted bootstrap may be repeated, because this member has not voted yet.
       return found.equals(founding)
-          ? new Opening.Ready(new RaftDirectory(root, lock, found))
-          : new Opening.Refused(
+          ? new OpenResult.Ready(new RaftDirectory(root, lock, found))
+          : new OpenResult.Refused(
               root
                   + " belongs to "
                   + found.self().peerId()
@@ -192,19 +192,19 @@ public final class RaftDirectory implements AutoCloseable {
       return foreign(root);
     }
     founding.write(root.resolve("identity"));
-    return new Opening.Ready(new RaftDirectory(root, lock, founding));
+    return new OpenResult.Ready(new RaftDirectory(root, lock, founding));
   }
 
-  private static Opening recoverLocked(
+  private static OpenResult recoverLocked(
       Path root, ManagerId self, String address, DirectoryLock lock) throws IOException {
     MemberIdentity identity = MemberIdentity.read(root.resolve("identity"));
     if (!identity.self().id().equals(self)) {
-      return new Opening.Refused(
+      return new OpenResult.Refused(
           root + " belongs to manager " + identity.self().id() + ", not to " + self,
           "give " + self + " its own directory (manager.data_dir), or correct manager.id");
     }
     if (!identity.self().address().equals(address)) {
-      return new Opening.Lost(
+      return new OpenResult.Lost(
           "the group expects %s at %s, not at %s (you can also restore the old address)"
               .formatted(self, identity.self().address(), address));
     }
@@ -212,72 +212,74 @@ public final class RaftDirectory implements AutoCloseable {
     if (!Files.isRegularFile(group.resolve("current").resolve("raft-meta"))) {
       // A member that is still being created has no vote to lose, so its bootstrap continues.
       return identity.stage() == Stage.FORMING
-          ? new Opening.Ready(new RaftDirectory(root, lock, identity))
-          : new Opening.Lost(self + " may have lost its vote, because " + group + " is incomplete");
+          ? new OpenResult.Ready(new RaftDirectory(root, lock, identity))
+          : new OpenResult.Lost(
+              self + " may have lost its vote, because " + group + " is incomplete");
     }
     return inspect(root, identity, RaftLogEndOnDisk.of(group), lock);
   }
 
-  private static Opening inspect(
+  private static OpenResult inspect(
       Path root, MemberIdentity identity, RaftLogEndOnDisk tail, DirectoryLock lock)
       throws IOException {
     long marked = new RaftLogHighWaterMark(root).index();
     return switch (tail) {
       case RaftLogEndOnDisk.Damaged(var segment, var offset) ->
-          new Opening.Lost(
+          new OpenResult.Lost(
               "%s is damaged at byte %d, where entries may already be acknowledged"
                   .formatted(segment, offset));
       case RaftLogEndOnDisk.Torn torn when torn.lastIndex() < marked ->
           lost(root, torn.lastIndex(), marked);
       case RaftLogEndOnDisk.Torn torn -> {
-        LOG.warn(
+        LOGGER.warn(
             "{}: removing the incomplete entry at byte {}, which a crash left behind; no"
                 + " acknowledged entry is lost",
             torn.segment(),
             torn.offset());
         torn.repair();
-        yield new Opening.Ready(new RaftDirectory(root, lock, identity));
+        yield new OpenResult.Ready(new RaftDirectory(root, lock, identity));
       }
       case RaftLogEndOnDisk.Sound(var last) when last < marked -> lost(root, last, marked);
-      case RaftLogEndOnDisk.Sound _ -> new Opening.Ready(new RaftDirectory(root, lock, identity));
+      case RaftLogEndOnDisk.Sound _ ->
+          new OpenResult.Ready(new RaftDirectory(root, lock, identity));
     };
   }
 
-  private static Opening lost(Path root, long last, long marked) {
-    return new Opening.Lost(
+  private static OpenResult lost(Path root, long last, long marked) {
+    return new OpenResult.Lost(
         ("the log in %s ends at entry %d, but entry %d was already committed: acknowledged"
                 + " entries are lost")
             .formatted(root, last, marked));
   }
 
-  private static Opening foreign(Path root) {
-    return new Opening.Lost(
+  private static OpenResult foreign(Path root) {
+    return new OpenResult.Lost(
         root + " contains Raft files but no identity file, like an incomplete copy");
   }
 
-  private static Opening inUse(Path root) {
-    return new Opening.Refused(
+  private static OpenResult inUse(Path root) {
+    return new OpenResult.Refused(
         "another process uses " + root,
         "end it, or give this manager its own directory (manager.data_dir)");
   }
 
   private interface Attempt {
-    Opening make(DirectoryLock lock) throws IOException;
+    OpenResult make(DirectoryLock lock) throws IOException;
   }
 
   /**
    * Locks the directory before anything is read or repaired; Ratis' own lock comes too late for
    * that. Releases the lock unless the directory was opened.
    */
-  private static Opening holding(Path root, Attempt attempt) throws IOException {
+  private static OpenResult withLock(Path root, Attempt attempt) throws IOException {
     Optional<DirectoryLock> lock = DirectoryLock.tryTake(root.resolve(LOCK));
     if (lock.isEmpty()) {
       return inUse(root);
     }
     boolean opened = false;
     try {
-      Opening opening = attempt.make(lock.get());
-      opened = opening instanceof Opening.Ready;
+      OpenResult opening = attempt.make(lock.get());
+      opened = opening instanceof OpenResult.Ready;
       return opening;
     } finally {
       if (!opened) {

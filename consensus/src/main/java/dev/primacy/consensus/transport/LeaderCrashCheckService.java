@@ -25,10 +25,10 @@ public final class LeaderCrashCheckService {
 
   static final String SERVICE = "primacy.raft.v1.LeaderCheck";
 
-  public static final MethodDescriptor<LeaderCheckRequest, LeaderCheckResponse> TESTIFY =
+  public static final MethodDescriptor<LeaderCheckRequest, LeaderCheckResponse> CHECK_LEADER =
       MethodDescriptor.<LeaderCheckRequest, LeaderCheckResponse>newBuilder()
           .setType(MethodType.UNARY)
-          .setFullMethodName(MethodDescriptor.generateFullMethodName(SERVICE, "Testify"))
+          .setFullMethodName(MethodDescriptor.generateFullMethodName(SERVICE, "CheckLeader"))
           .setRequestMarshaller(marshaller(LeaderCheckRequest.parser()))
           .setResponseMarshaller(marshaller(LeaderCheckResponse.parser()))
           .build();
@@ -36,12 +36,12 @@ public final class LeaderCrashCheckService {
   private LeaderCrashCheckService() {}
 
   public static ServerServiceDefinition service(
-      Function<LeaderCheckRequest, LeaderCheckResponse> testify) {
+      Function<LeaderCheckRequest, LeaderCheckResponse> checkLeader) {
     return ServerServiceDefinition.builder(SERVICE)
         .addMethod(
-            TESTIFY,
+            CHECK_LEADER,
             ServerCalls.asyncUnaryCall((question, answer) -> {
-              answer.onNext(testify.apply(question));
+              answer.onNext(checkLeader.apply(question));
               answer.onCompleted();
             }))
         .build();

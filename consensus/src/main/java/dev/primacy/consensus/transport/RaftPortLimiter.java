@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class RaftPortLimiter extends ChannelInboundHandlerAdapter {
 
-  private static final Logger LOG = LoggerFactory.getLogger(RaftPortLimiter.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(RaftPortLimiter.class);
 
-  private final ConnectionLimit limit = new ConnectionLimit("raft", LOG::warn);
+  private final ConnectionLimit limit = new ConnectionLimit("raft", LOGGER::warn);
 
   private RaftPortLimiter() {}
 

@@ -10,15 +10,15 @@ import dev.primacy.api.v1.Choice;
 import dev.primacy.consensus.UnreadableException;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.cluster.Entry;
-import dev.primacy.core.evidence.FencingEvidence;
-import dev.primacy.core.durability.LoggedDurabilityRule;
-import dev.primacy.core.operation.Operation;
-import dev.primacy.core.cluster.RecordedOrder;
+import dev.primacy.core.cluster.RecordedRequest;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.evidence.Completeness;
+import dev.primacy.core.evidence.FencingEvidence;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.log.v1.CommandProto;
 import dev.primacy.log.v1.StateProto;
 import java.util.List;
@@ -173,7 +173,7 @@ final class ClusterStateMachineTest {
   }
 
   @Test
-  void whoeverDoesNotKnowARaisedLevelMustStop() {
+  void aMemberThatDoesNotKnowARaisedLevelMustStop() {
     assertThat(machine.levelOf(new Entry(new Entry.Change.RaiseFeatureLevel(7), 0))).isEqualTo(7);
   }
 
@@ -202,6 +202,6 @@ final class ClusterStateMachineTest {
         byId,
         new TreeMap<>(Map.of(new ClusterId("deleted"), last)),
         1,
-        List.of(new RecordedOrder(7, "orders", "alice", "an order", "refused")));
+        List.of(new RecordedRequest(7, "orders", "alice", "an order", "refused")));
   }
 }

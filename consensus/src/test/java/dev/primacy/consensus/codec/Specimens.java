@@ -1,11 +1,11 @@
 package dev.primacy.consensus.codec;
 
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.wal.Position;
-import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.wal.Timeline;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.ParameterizedType;

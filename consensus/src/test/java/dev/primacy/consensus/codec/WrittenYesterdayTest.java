@@ -3,9 +3,9 @@ package dev.primacy.consensus.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry;
+import dev.primacy.core.id.ClusterId;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package dev.primacy.consensus.ratis;
 
-import dev.primacy.consensus.SubmissionResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.consensus.SubmissionResult;
 import dev.primacy.consensus.SubmissionResult.Applied;
 import dev.primacy.consensus.SubmissionResult.Proof;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ final class LeadershipConfirmerTest {
   }
 
   @Test
-  void whoeverAsksAfterTheEntryWasSubmittedGetsALaterOne() {
+  void aCallAfterTheEntryWasSubmittedGetsALaterOne() {
     ask();
     CompletionStage<SubmissionResult<Proof>> late = ask();
 

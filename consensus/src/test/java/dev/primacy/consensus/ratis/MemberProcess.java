@@ -1,14 +1,14 @@
 package dev.primacy.consensus.ratis;
 
-import dev.primacy.consensus.LogListener;
-import dev.primacy.consensus.CounterMachine;
-import dev.primacy.consensus.RaftSettings;
-import dev.primacy.consensus.Member;
-import dev.primacy.consensus.storage.RaftDirectory;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.primacy.consensus.storage.RaftDirectory.Opening;
+import dev.primacy.consensus.CounterMachine;
+import dev.primacy.consensus.LogListener;
+import dev.primacy.consensus.Member;
+import dev.primacy.consensus.RaftSettings;
 import dev.primacy.consensus.SubmissionResult.Applied;
+import dev.primacy.consensus.storage.RaftDirectory;
+import dev.primacy.consensus.storage.RaftDirectory.OpenResult;
 import dev.primacy.core.id.ManagerId;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -43,7 +43,7 @@ public final class MemberProcess implements LogListener<Long> {
             .map(arg -> arg.split("=", 2))
             .map(arg -> Member.first(new ManagerId(arg[0]), arg[1], arg[1]))
             .toList();
-    if (!(open(directory, self, members) instanceof Opening.Ready(RaftDirectory ready))) {
+    if (!(open(directory, self, members) instanceof OpenResult.Ready(RaftDirectory ready))) {
       throw new IOException(directory + " cannot be used");
     }
     try (RatisLog<Long, Long, Boolean> log =
@@ -57,7 +57,7 @@ public final class MemberProcess implements LogListener<Long> {
     }
   }
 
-  private static Opening open(Path directory, ManagerId self, List<Member> members)
+  private static OpenResult open(Path directory, ManagerId self, List<Member> members)
       throws IOException {
     String address =
         members.stream().filter(m -> m.id().equals(self)).findFirst().orElseThrow().address();

@@ -50,10 +50,10 @@ public final class Partition {
       }
 
       @Override
-      public PortProbeResult door(Member member) {
+      public PortProbeResult portProbe(Member member) {
         return refused.contains(self + " to " + member.id())
-            ? PortProbeResult.SHUT
-            : MemberTestHooks.super.door(member);
+            ? PortProbeResult.CLOSED
+            : MemberTestHooks.super.portProbe(member);
       }
     };
   }

@@ -1,11 +1,11 @@
 package dev.primacy.consensus.ratis;
 
-import dev.primacy.consensus.storage.TestGroup;
-import dev.primacy.consensus.Recorder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.consensus.Recorder;
 import dev.primacy.consensus.ReplicatedLog.Published;
+import dev.primacy.consensus.storage.TestGroup;
 import dev.primacy.core.id.ManagerId;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -36,7 +36,7 @@ final class RaftEventsTest {
     events.follows();
     events.follows();
     events.leader(Optional.empty());
-    allTold();
+    awaitDelivery();
 
     assertThat(heard.heard)
         .containsExactly("leader nobody", "leader m1", "leads 3", "follows", "leader nobody");
@@ -48,7 +48,7 @@ final class RaftEventsTest {
 
     events.leads(3);
     events.leads(5);
-    allTold();
+    awaitDelivery();
 
     assertThat(heard.heard).containsExactly("leader nobody", "leads 3", "follows", "leads 5");
   }
@@ -57,7 +57,7 @@ final class RaftEventsTest {
    * Ratis calls from several threads: a late word of an old leadership may come after the new one.
    */
   @Test
-  void aLeadershipThatWasToldWrongIsSetRight() throws InterruptedException {
+  void aWronglyReportedLeadershipIsCorrected() throws InterruptedException {
     events.join(heard);
 
     events.leads(3);
@@ -65,27 +65,27 @@ final class RaftEventsTest {
     events.correct(() -> OptionalLong.of(3));
     events.correct(() -> OptionalLong.of(3));
     events.correct(OptionalLong::empty);
-    allTold();
+    awaitDelivery();
 
     assertThat(heard.heard)
         .containsExactly("leader nobody", "leads 3", "follows", "leads 3", "follows");
   }
 
   @Test
-  void ofManyStatesInARowTheLastIsTold() throws InterruptedException {
+  void ofManyStatesInARowTheLastIsDelivered() throws InterruptedException {
     events.join(heard);
 
     for (long i = 1; i <= 100_000; i++) {
       events.applied(new Published<>(i, i, 1));
     }
-    allTold();
+    awaitDelivery();
 
     assertThat(heard.state).isEqualTo(100_000);
     assertThat(heard.failure).isEmpty();
   }
 
   @Test
-  void theFirstFailureIsToldOnceAndToThoseWhoComeLate() {
+  void theFirstFailureIsDeliveredOnceAlsoToLateListeners() {
     events.join(heard);
     events.fail("one");
     events.fail("two");
@@ -122,7 +122,7 @@ final class RaftEventsTest {
   }
 
   @Test
-  void nothingIsToldAfterTheEnd() {
+  void nothingIsDeliveredAfterClose() {
     events.join(heard);
     events.close();
     events.fail("closing");
@@ -130,10 +130,10 @@ final class RaftEventsTest {
     assertThat(heard.failure).isEmpty();
   }
 
-  private void allTold() throws InterruptedException {
-    CountDownLatch told = new CountDownLatch(1);
-    events.run(told::countDown);
-    told.await();
+  private void awaitDelivery() throws InterruptedException {
+    CountDownLatch delivered = new CountDownLatch(1);
+    events.run(delivered::countDown);
+    delivered.await();
   }
 
   private static void awaitUnchecked(CountDownLatch latch) {

@@ -1,23 +1,23 @@
 package dev.primacy.consensus.ratis;
 
-import dev.primacy.consensus.SubmissionResult;
-import dev.primacy.consensus.CounterMachine;
-import dev.primacy.consensus.LogStatus;
-import dev.primacy.consensus.Member;
-import dev.primacy.consensus.Recorder;
-import dev.primacy.consensus.storage.TestGroup;
-import dev.primacy.consensus.storage.RaftDirectory;
 import static dev.primacy.consensus.storage.TestGroup.answer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.consensus.CounterMachine;
+import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.LogStatus.Role;
-import dev.primacy.consensus.storage.RaftDirectory.Opening.Ready;
+import dev.primacy.consensus.Member;
+import dev.primacy.consensus.Recorder;
+import dev.primacy.consensus.SubmissionResult;
 import dev.primacy.consensus.SubmissionResult.Applied;
 import dev.primacy.consensus.SubmissionResult.NotLeading;
 import dev.primacy.consensus.SubmissionResult.Proof;
 import dev.primacy.consensus.SubmissionResult.Refused;
+import dev.primacy.consensus.storage.RaftDirectory;
+import dev.primacy.consensus.storage.RaftDirectory.OpenResult.Ready;
+import dev.primacy.consensus.storage.TestGroup;
 import dev.primacy.core.id.ManagerId;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -157,7 +157,7 @@ final class RatisLogTest {
   }
 
   @Test
-  void aListenerThatComesLateHearsHowThingsStand() {
+  void aLateListenerReceivesTheCurrentState() {
     group.add(1);
     Recorder<Long> late = new Recorder<>();
 
@@ -175,7 +175,7 @@ final class RatisLogTest {
     // Without the address of the api port, to which a client of Ratis would go.
     List<RaftPeer> peers =
         group.members().stream().map(m -> Member.first(m.id(), m.address(), "").peer()).toList();
-    try (RaftClient stranger =
+    try (RaftClient nonMember =
         RaftClient.newBuilder()
             .setRaftGroup(RaftGroup.valueOf(group.identity(leader).raftGroup().getGroupId(), peers))
             .setLeaderId(RaftPeerId.valueOf(group.member(leader).peerId()))
@@ -183,9 +183,9 @@ final class RatisLogTest {
             .setRetryPolicy(RetryPolicies.noRetry())
             .build()) {
 
-      assertThatThrownBy(() -> stranger.admin().setConfiguration(peers.subList(0, 2)))
+      assertThatThrownBy(() -> nonMember.admin().setConfiguration(peers.subList(0, 2)))
           .hasStackTraceContaining("PERMISSION_DENIED");
-      assertThatThrownBy(() -> stranger.io().send(Message.valueOf("1")))
+      assertThatThrownBy(() -> nonMember.io().send(Message.valueOf("1")))
           .hasStackTraceContaining("PERMISSION_DENIED");
     }
     assertThat(group.get(leader).log().status().members()).hasSize(3);

@@ -1,15 +1,15 @@
 package dev.primacy.consensus.storage;
 
-import dev.primacy.consensus.Member;
-import dev.primacy.consensus.Trees;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.consensus.storage.RaftDirectory.Opening;
-import dev.primacy.consensus.storage.RaftDirectory.Opening.Lost;
-import dev.primacy.consensus.storage.RaftDirectory.Opening.Ready;
-import dev.primacy.consensus.storage.RaftDirectory.Opening.Refused;
+import dev.primacy.consensus.Member;
+import dev.primacy.consensus.Trees;
+import dev.primacy.consensus.storage.RaftDirectory.OpenResult;
+import dev.primacy.consensus.storage.RaftDirectory.OpenResult.Lost;
+import dev.primacy.consensus.storage.RaftDirectory.OpenResult.Ready;
+import dev.primacy.consensus.storage.RaftDirectory.OpenResult.Refused;
 import dev.primacy.core.id.ManagerId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -204,7 +204,7 @@ final class RaftDirectoryTest {
   }
 
   @Test
-  void whoeverJoinsAnewKeepsWhatItsFormerSelfLeft() throws IOException {
+  void joiningAgainKeepsTheFilesOfTheFormerIncarnation() throws IOException {
     liveOnce();
     Member anew = new Member(new ManagerId("m1"), 7, "127.0.0.1:1", "127.0.0.1:2");
 
@@ -241,17 +241,17 @@ final class RaftDirectoryTest {
     Trees.copy(livedGroup.directory("m1"), group.directory("m1"));
   }
 
-  private static void assertReady(Opening opening) {
+  private static void assertReady(OpenResult opening) {
     assertThat(opening).isInstanceOf(Ready.class);
     ((Ready) opening).directory().close();
   }
 
-  private static void assertLost(Opening opening, String reason) {
+  private static void assertLost(OpenResult opening, String reason) {
     assertThat(opening)
         .isInstanceOfSatisfying(Lost.class, lost -> assertThat(lost.reason()).contains(reason));
   }
 
-  private static void assertRefused(Opening opening, String reason) {
+  private static void assertRefused(OpenResult opening, String reason) {
     assertThat(opening)
         .isInstanceOfSatisfying(
             Refused.class,

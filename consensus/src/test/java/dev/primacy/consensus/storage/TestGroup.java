@@ -1,15 +1,15 @@
 package dev.primacy.consensus.storage;
 
-import dev.primacy.consensus.SubmissionResult;
-import dev.primacy.consensus.CounterMachine;
-import dev.primacy.consensus.ratis.Partition;
-import dev.primacy.consensus.Member;
-import dev.primacy.consensus.ratis.RatisLog;
-import dev.primacy.consensus.GroupChangeResult;
-import dev.primacy.consensus.Recorder;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.consensus.storage.RaftDirectory.Opening;
+import dev.primacy.consensus.CounterMachine;
+import dev.primacy.consensus.GroupChangeResult;
+import dev.primacy.consensus.Member;
+import dev.primacy.consensus.Recorder;
+import dev.primacy.consensus.SubmissionResult;
+import dev.primacy.consensus.ratis.Partition;
+import dev.primacy.consensus.ratis.RatisLog;
+import dev.primacy.consensus.storage.RaftDirectory.OpenResult;
 import dev.primacy.core.TestPorts;
 import dev.primacy.core.id.ManagerId;
 import java.io.IOException;
@@ -92,8 +92,9 @@ public final class TestGroup implements AutoCloseable {
   }
 
   public Running start(String id, CounterMachine machine) throws IOException {
-    Opening opening = Files.exists(directory(id).resolve("identity")) ? recover(id) : bootstrap(id);
-    if (!(opening instanceof Opening.Ready(RaftDirectory directory))) {
+    OpenResult opening =
+        Files.exists(directory(id).resolve("identity")) ? recover(id) : bootstrap(id);
+    if (!(opening instanceof OpenResult.Ready(RaftDirectory directory))) {
       throw new AssertionError(opening);
     }
     return run(id, directory, machine);
@@ -114,11 +115,11 @@ public final class TestGroup implements AutoCloseable {
     passerBy.shutdownNow();
   }
 
-  Opening recover(String id) throws IOException {
+  OpenResult recover(String id) throws IOException {
     return RaftDirectory.recover(directory(id), new ManagerId(id), member(id).address());
   }
 
-  Opening bootstrap(String id) throws IOException {
+  OpenResult bootstrap(String id) throws IOException {
     return RaftDirectory.bootstrap(directory(id), new ManagerId(id), members, FOUNDING);
   }
 
@@ -169,7 +170,7 @@ public final class TestGroup implements AutoCloseable {
     String id = newcomer.id().name();
     UUID group = identity("m1").group();
     if (!(RaftDirectory.join(directory(id), newcomer, group)
-        instanceof Opening.Ready(RaftDirectory directory))) {
+        instanceof OpenResult.Ready(RaftDirectory directory))) {
       throw new AssertionError("cannot join with " + directory(id));
     }
     run(id, directory, CounterMachine.RIGHT);

@@ -1,6 +1,5 @@
 package dev.primacy.core.candidate;
 
-import dev.primacy.core.view.ClusterView;
 import static dev.primacy.core.safeguard.Safeguard.ASYNC_FLOOR;
 import static dev.primacy.core.safeguard.Safeguard.COMPLETENESS_BEFORE_CHOICE;
 import static dev.primacy.core.safeguard.Safeguard.FENCE_BEFORE_CHOICE;
@@ -13,18 +12,19 @@ import static dev.primacy.core.safeguard.Safeguard.STANDBY_HOLDS_ACKNOWLEDGED;
 import static dev.primacy.core.safeguard.Safeguard.UNUSED_GRANT_COUNTS;
 import static dev.primacy.core.safeguard.Safeguard.WAIT_FOR_LEASE_EXPIRY;
 
-import dev.primacy.core.evidence.Completeness;
-import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule.Floor;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.evidence.Completeness;
+import dev.primacy.core.evidence.FencingEvidence;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Position;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -54,8 +54,8 @@ public final class CandidateProof {
   private static final long FAR = Long.MAX_VALUE;
 
   private final ClusterView view;
-  private final List<FailoverCandidate> recruits;
-  private final List<Reign> reigns;
+  private final List<FailoverCandidate> candidates;
+  private final List<PrimaryEpoch> primaryEpochs;
   private final Safeguards safeguards;
   private final OperatorEvidence statement;
   private final boolean leaseAwaited;
@@ -69,8 +69,8 @@ public final class CandidateProof {
       ClusterView view, List<FailoverCandidate> candidates, boolean leaseAwaited) {
     this.leaseAwaited = leaseAwaited;
     this.view = view;
-    this.recruits = List.copyOf(candidates);
-    this.reigns = view.state().reigns();
+    this.candidates = List.copyOf(candidates);
+    this.primaryEpochs = view.state().primaryEpochs();
     this.safeguards = view.safeguards();
     this.statement = OperatorEvidence.in(view);
   }
@@ -83,8 +83,8 @@ public final class CandidateProof {
    */
   public Optional<List<FencingEvidence>> fences(Optional<NodeId> reinstated) {
     List<FencingEvidence> fences = new ArrayList<>();
-    for (Reign reign : reigns) {
-      Optional<FencingEvidence> fence = fence(reign, reinstated);
+    for (PrimaryEpoch primaryEpoch : primaryEpochs) {
+      Optional<FencingEvidence> fence = fence(primaryEpoch, reinstated);
       if (fence.isEmpty() && safeguards.isOn(FENCE_BEFORE_CHOICE)) {
         return Optional.empty();
       }
@@ -107,12 +107,12 @@ public final class CandidateProof {
    */
   public Optional<List<Completeness>> completeness() {
     List<Completeness> proofs = new ArrayList<>();
-    List<Reign> asked =
+    List<PrimaryEpoch> asked =
         safeguards.isOn(PROVE_EVERY_EPOCH)
-            ? reigns
-            : reigns.subList(reigns.size() - 1, reigns.size());
-    for (Reign reign : asked) {
-      Optional<List<Completeness>> proof = completeness(reign);
+            ? primaryEpochs
+            : primaryEpochs.subList(primaryEpochs.size() - 1, primaryEpochs.size());
+    for (PrimaryEpoch primaryEpoch : asked) {
+      Optional<List<Completeness>> proof = completeness(primaryEpoch);
       if (proof.isEmpty()) {
         return Optional.empty();
       }
@@ -121,30 +121,33 @@ public final class CandidateProof {
     return Optional.of(proofs);
   }
 
-  private Optional<FencingEvidence> fence(Reign reign, Optional<NodeId> reinstated) {
-    if (reinstated.filter(reign.primary()::equals).isPresent()) {
-      return Optional.of(new FencingEvidence.SelfChosen(reign.epoch(), reign.primary()));
+  private Optional<FencingEvidence> fence(PrimaryEpoch primaryEpoch, Optional<NodeId> reinstated) {
+    if (reinstated.filter(primaryEpoch.primary()::equals).isPresent()) {
+      return Optional.of(
+          new FencingEvidence.SelfChosen(primaryEpoch.epoch(), primaryEpoch.primary()));
     }
-    if (reign.fenced()) {
-      return Optional.of(new FencingEvidence.Earlier(reign.epoch(), reign.primary()));
+    if (primaryEpoch.fenced()) {
+      return Optional.of(new FencingEvidence.Earlier(primaryEpoch.epoch(), primaryEpoch.primary()));
     }
     List<FencingEvidence.Count> counts =
-        inEffect(reign).stream()
+        inEffect(primaryEpoch).stream()
             .filter(r -> !r.rule().isAsync())
-            .map(r -> recruited(r, reinstated))
+            .map(r -> countDetached(r, reinstated))
             .toList();
     boolean quorum = counts.stream().allMatch(FencingEvidence.Count::suffices);
-    boolean alone = inEffect(reign).stream().anyMatch(r -> r.rule().isAsync());
-    if (quorum && !alone) {
+    boolean async = inEffect(primaryEpoch).stream().anyMatch(r -> r.rule().isAsync());
+    if (quorum && !async) {
       return Optional.of(
-          new FencingEvidence.QuorumDetached(reign.epoch(), reign.primary(), counts));
+          new FencingEvidence.QuorumDetached(primaryEpoch.epoch(), primaryEpoch.primary(), counts));
     }
-    if (isConfirmedDown(reign.primary())) {
-      return Optional.of(new FencingEvidence.AgentConfirmed(reign.epoch(), reign.primary()));
+    if (isConfirmedDown(primaryEpoch.primary())) {
+      return Optional.of(
+          new FencingEvidence.AgentConfirmed(primaryEpoch.epoch(), primaryEpoch.primary()));
     }
-    return quorum && isLeaseOver(reign.primary())
-        ? Optional.of(new FencingEvidence.LeaseExpired(reign.epoch(), reign.primary(), counts))
-        : statement.fence(reign);
+    return quorum && isLeaseOver(primaryEpoch.primary())
+        ? Optional.of(
+            new FencingEvidence.LeaseExpired(primaryEpoch.epoch(), primaryEpoch.primary(), counts))
+        : statement.fence(primaryEpoch);
   }
 
   /**
@@ -167,7 +170,7 @@ public final class CandidateProof {
 
   /** Whether all fencing evidence is there, except that a lease must still expire. */
   boolean isWaitingForLease(Optional<NodeId> reinstated) {
-    return new CandidateProof(view, recruits, false).fences(reinstated).isPresent();
+    return new CandidateProof(view, candidates, false).fences(reinstated).isPresent();
   }
 
   /**
@@ -193,13 +196,13 @@ public final class CandidateProof {
 
   // Before BEGIN, the check only asks whether the evidence could be obtained.
   private boolean isBegun() {
-    return view.state().reign().isEmpty();
+    return view.state().primaryEpoch().isEmpty();
   }
 
-  private FencingEvidence.Count recruited(
+  private FencingEvidence.Count countDetached(
       LoggedDurabilityRule logged, Optional<NodeId> reinstated) {
     List<NodeId> counted =
-        recruits.stream()
+        candidates.stream()
             .filter(r -> !r.runningPrimary() && reinstated.filter(r.node()::equals).isEmpty())
             .map(FailoverCandidate::node)
             .filter(logged.rule()::names)
@@ -207,35 +210,37 @@ public final class CandidateProof {
     return new FencingEvidence.Count(logged.number(), counted, logged.rule().candidatesNeeded());
   }
 
-  private Optional<List<Completeness>> completeness(Reign reign) {
+  private Optional<List<Completeness>> completeness(PrimaryEpoch primaryEpoch) {
     Optional<Completeness> whole =
-        later(reign).or(() -> ownPrimary(reign)).or(() -> finalPosition(reign));
+        later(primaryEpoch)
+            .or(() -> ownPrimary(primaryEpoch))
+            .or(() -> finalPosition(primaryEpoch));
     if (whole.isPresent()) {
       return Optional.of(List.of(whole.get()));
     }
     List<Completeness> proofs = new ArrayList<>();
-    for (LoggedDurabilityRule rule : inEffect(reign)) {
-      Optional<Completeness> proof = of(reign, rule);
+    for (LoggedDurabilityRule rule : inEffect(primaryEpoch)) {
+      Optional<Completeness> proof = of(primaryEpoch, rule);
       if (proof.isEmpty()) {
-        return statement.loss(reign, recruits).map(List::of);
+        return statement.loss(primaryEpoch, candidates).map(List::of);
       }
       proofs.add(proof.get());
     }
     return Optional.of(proofs);
   }
 
-  private Optional<Completeness> of(Reign reign, LoggedDurabilityRule rule) {
-    return rule.rule().isAsync() ? floor(reign, rule) : vouched(reign, rule);
+  private Optional<Completeness> of(PrimaryEpoch primaryEpoch, LoggedDurabilityRule rule) {
+    return rule.rule().isAsync() ? floor(primaryEpoch, rule) : quorumEvidence(primaryEpoch, rule);
   }
 
   /** Returns the durability rules for which evidence of completeness is missing. */
   public List<Gap> gaps() {
     List<Gap> gaps = new ArrayList<>();
-    for (Reign reign : reigns) {
-      if (completeness(reign).isEmpty()) {
-        for (LoggedDurabilityRule rule : inEffect(reign)) {
-          if (of(reign, rule).isEmpty()) {
-            gaps.add(new Gap(reign, rule, vouching(rule)));
+    for (PrimaryEpoch primaryEpoch : primaryEpochs) {
+      if (completeness(primaryEpoch).isEmpty()) {
+        for (LoggedDurabilityRule rule : inEffect(primaryEpoch)) {
+          if (of(primaryEpoch, rule).isEmpty()) {
+            gaps.add(new Gap(primaryEpoch, rule, intactStandbys(rule)));
           }
         }
       }
@@ -244,92 +249,97 @@ public final class CandidateProof {
   }
 
   /** A durability rule without evidence of completeness, and the standbys that count for it. */
-  public record Gap(Reign reign, LoggedDurabilityRule rule, List<NodeId> vouching) {}
+  public record Gap(
+      PrimaryEpoch primaryEpoch, LoggedDurabilityRule rule, List<NodeId> intactStandbys) {}
 
   /**
    * Looks for evidence in later epochs. The node chosen for a later epoch held every commit of this
    * one. WAL has no gaps, so the same is true of each candidate that has reached the position of
    * that promotion, its timeline, or its epoch marker.
    */
-  private Optional<Completeness> later(Reign reign) {
-    for (Reign later : reigns) {
-      if (later.epoch().compareTo(reign.epoch()) <= 0) {
+  private Optional<Completeness> later(PrimaryEpoch primaryEpoch) {
+    for (PrimaryEpoch later : primaryEpochs) {
+      if (later.epoch().compareTo(primaryEpoch.epoch()) <= 0) {
         continue;
       }
-      for (FailoverCandidate r : recruits) {
+      for (FailoverCandidate r : candidates) {
         // A reinstated primary keeps its timeline, so WAL on that timeline proves nothing.
-        if ((later.origin() == Reign.Origin.PROMOTED
+        if ((later.origin() == PrimaryEpoch.Origin.PROMOTED
                 || safeguards.isOff(REINSTATEMENT_NEEDS_MARKER))
             && r.lineage().entered(r.end(), later.timeline())) {
           return Optional.of(
-              new Completeness.LaterTimeline(reign.epoch(), later.epoch(), r.node()));
+              new Completeness.LaterTimeline(primaryEpoch.epoch(), later.epoch(), r.node()));
         }
         if (r.marker().equals(later.epoch())) {
-          return Optional.of(new Completeness.LaterMarker(reign.epoch(), later.epoch(), r.node()));
-        }
-        if (later.origin() == Reign.Origin.PROMOTED && r.lineage().holds(r.end(), later.start())) {
           return Optional.of(
-              new Completeness.LaterPosition(reign.epoch(), later.epoch(), r.node()));
+              new Completeness.LaterMarker(primaryEpoch.epoch(), later.epoch(), r.node()));
+        }
+        if (later.origin() == PrimaryEpoch.Origin.PROMOTED
+            && r.lineage().holds(r.end(), later.start())) {
+          return Optional.of(
+              new Completeness.LaterPosition(primaryEpoch.epoch(), later.epoch(), r.node()));
         }
       }
     }
     return Optional.empty();
   }
 
-  private Optional<Completeness> ownPrimary(Reign reign) {
-    return recruits.stream()
-        .filter(r -> r.node().equals(reign.primary()))
-        .filter(r -> hasItsData(r.memory(), reign))
+  private Optional<Completeness> ownPrimary(PrimaryEpoch primaryEpoch) {
+    return candidates.stream()
+        .filter(r -> r.node().equals(primaryEpoch.primary()))
+        .filter(r -> hasItsData(r.memory(), primaryEpoch))
         .findFirst()
-        .map(r -> new Completeness.OwnPrimary(reign.epoch(), r.node()));
+        .map(r -> new Completeness.OwnPrimary(primaryEpoch.epoch(), r.node()));
   }
 
   /**
    * Looks for evidence in the position at which the old primary stopped. Its agent reports that
-   * position and still has the same data. The position is final: the agent has promised the new epoch,
-   * so it does not start the server as a primary again.
+   * position and still has the same data. The position is final: the agent has promised the new
+   * epoch, so it does not start the server as a primary again.
    */
-  private Optional<Completeness> finalPosition(Reign reign) {
+  private Optional<Completeness> finalPosition(PrimaryEpoch primaryEpoch) {
     Optional<Position> end =
-        view.report(reign.primary())
+        view.report(primaryEpoch.primary())
             .filter(r -> r.hasPromised(view.state()) && isBegun())
-            .filter(r -> hasItsData(r.memory(), reign))
+            .filter(r -> hasItsData(r.memory(), primaryEpoch))
             .flatMap(r ->
                 r.server() instanceof ObservedServer.Down(boolean attached, var last) && !attached
                     ? last
                     : Optional.empty())
-            .filter(p -> p.timeline().equals(reign.timeline()));
+            .filter(p -> p.timeline().equals(primaryEpoch.timeline()));
     return end.flatMap(position ->
-        recruits.stream()
+        candidates.stream()
             .filter(r -> r.lineage().holds(r.end(), position))
             .findFirst()
-            .map(r -> new Completeness.FinalPosition(reign.epoch(), r.node(), position)));
+            .map(r -> new Completeness.FinalPosition(primaryEpoch.epoch(), r.node(), position)));
   }
 
   /**
    * A primary flushes each commit before it acknowledges it, so its own WAL is complete. That is no
    * longer true once its data were rewound, cloned or restored.
    */
-  private boolean hasItsData(AgentMemory primary, Reign reign) {
-    return primary.vouchesFor(reign.grant()) || safeguards.isOff(PRIMARY_DATA_INTACT);
+  private boolean hasItsData(AgentMemory primary, PrimaryEpoch primaryEpoch) {
+    return primary.isEvidenceFor(primaryEpoch.grant()) || safeguards.isOff(PRIMARY_DATA_INTACT);
   }
 
   /**
    * Looks for R standbys of the rule, with {@code R + W > N}, that still hold what they
    * acknowledged. A detached standby whose data were replaced counts for the fence, but not here.
    */
-  private Optional<Completeness> vouched(Reign reign, LoggedDurabilityRule logged) {
+  private Optional<Completeness> quorumEvidence(
+      PrimaryEpoch primaryEpoch, LoggedDurabilityRule logged) {
     FencingEvidence.Count count =
         new FencingEvidence.Count(
-            logged.number(), vouching(logged), logged.rule().candidatesNeeded());
+            logged.number(), intactStandbys(logged), logged.rule().candidatesNeeded());
     return count.suffices() || safeguards.isOff(COMPLETENESS_BEFORE_CHOICE)
-        ? Optional.of(new Completeness.VouchedFor(reign.epoch(), count))
+        ? Optional.of(new Completeness.QuorumIntact(primaryEpoch.epoch(), count))
         : Optional.empty();
   }
 
-  private List<NodeId> vouching(LoggedDurabilityRule logged) {
+  private List<NodeId> intactStandbys(LoggedDurabilityRule logged) {
     return logged.rule().syncStandbys().stream()
-        .filter(a -> recruits.stream().anyMatch(r -> r.node().equals(a.node()) && vouches(r, a)))
+        .filter(a ->
+            candidates.stream().anyMatch(r -> r.node().equals(a.node()) && isEvidenceFor(r, a)))
         .map(SyncStandbyGrant::node)
         .toList();
   }
@@ -342,18 +352,19 @@ public final class CandidateProof {
    * limit of 50, but lacks commits that were promised to survive. So it must also hold the floor,
    * 90.
    */
-  private Optional<Completeness> floor(Reign reign, LoggedDurabilityRule logged) {
+  private Optional<Completeness> floor(PrimaryEpoch primaryEpoch, LoggedDurabilityRule logged) {
     long bound = view.state().policy().lossBoundBytes();
-    if (!reign.equals(reigns.getLast()) || view.unseenBytes().isEmpty()) {
+    if (!primaryEpoch.equals(primaryEpochs.getLast()) || view.unseenBytes().isEmpty()) {
       return Optional.empty();
     }
     long unseen = view.unseenBytes().getAsLong();
-    for (FailoverCandidate r : recruits) {
+    for (FailoverCandidate r : candidates) {
       long distance = view.lastSampled().map(p -> distance(r, p)).orElse(FAR);
       boolean holds = logged.floor().filter(f -> holdsFloor(r, f)).isPresent();
       if (distance <= bound - unseen && (holds || safeguards.isOff(ASYNC_FLOOR))) {
         return Optional.of(
-            new Completeness.FloorHeld(reign.epoch(), logged.number(), r.node(), distance, unseen));
+            new Completeness.FloorHeld(
+                primaryEpoch.epoch(), logged.number(), r.node(), distance, unseen));
       }
     }
     return Optional.empty();
@@ -381,9 +392,10 @@ public final class CandidateProof {
    * never used counts too: it acknowledged nothing under it. Otherwise a primary that fails before
    * its standbys have attached could not be replaced.
    */
-  private boolean vouches(FailoverCandidate candidate, SyncStandbyGrant grant) {
+  private boolean isEvidenceFor(FailoverCandidate candidate, SyncStandbyGrant grant) {
     boolean taken = grant.number() <= candidate.memory().token();
-    return (candidate.memory().vouchesFor(grant.number()) || safeguards.isOff(STANDBY_DATA_INTACT))
+    return (candidate.memory().isEvidenceFor(grant.number())
+            || safeguards.isOff(STANDBY_DATA_INTACT))
         && (taken || safeguards.isOn(UNUSED_GRANT_COUNTS))
         && (holdsAcknowledged(candidate, grant) || safeguards.isOff(STANDBY_HOLDS_ACKNOWLEDGED))
         && (!isBegun() || !hasLostChosenWal(candidate, grant));
@@ -394,8 +406,9 @@ public final class CandidateProof {
    * that even to a manager that has just started.
    */
   private boolean hasLostChosenWal(FailoverCandidate candidate, SyncStandbyGrant grant) {
-    return reigns.stream()
-        .filter(r -> r.origin() == Reign.Origin.PROMOTED && r.primary().equals(candidate.node()))
+    return primaryEpochs.stream()
+        .filter(
+            r -> r.origin() == PrimaryEpoch.Origin.PROMOTED && r.primary().equals(candidate.node()))
         .filter(r -> grant.number() < r.grant())
         .anyMatch(r -> !candidate.lineage().holds(candidate.end(), r.start()));
   }
@@ -415,10 +428,11 @@ public final class CandidateProof {
    * pending rule without any manager knowing. If 1 of (b) is active and 1 of (b, c) is pending, a
    * commit may be on c alone, so b is not enough.
    */
-  private List<LoggedDurabilityRule> inEffect(Reign reign) {
-    // The marker is written after the primary epoch's rule has replaced those of earlier primary epochs.
-    boolean marked = recruits.stream().anyMatch(r -> r.marker().equals(reign.epoch()));
-    return reign.rulesToProve(marked ? List.of(reign) : reigns).stream()
+  private List<LoggedDurabilityRule> inEffect(PrimaryEpoch primaryEpoch) {
+    // The marker is written after the primary epoch's rule has replaced those of earlier primary
+    // epochs.
+    boolean marked = candidates.stream().anyMatch(r -> r.marker().equals(primaryEpoch.epoch()));
+    return primaryEpoch.rulesToProve(marked ? List.of(primaryEpoch) : primaryEpochs).stream()
         .filter(r ->
             safeguards.isOn(PROVE_PENDING_RULES) || r.stage() == LoggedDurabilityRule.Stage.ACTIVE)
         .toList();

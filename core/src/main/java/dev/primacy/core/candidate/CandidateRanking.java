@@ -3,10 +3,10 @@ package dev.primacy.core.candidate;
 import static dev.primacy.core.safeguard.Safeguard.CHOOSE_HIGHEST_POSITION;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.PromotionPriority;
-import dev.primacy.core.evidence.Ranked;
-import dev.primacy.core.evidence.Ranked.Standing;
+import dev.primacy.core.evidence.RankedCandidate;
+import dev.primacy.core.evidence.RankedCandidate.Standing;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.safeguard.Safeguards;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -24,7 +24,7 @@ import java.util.Optional;
  * other nodes may have acknowledged it; the operator's promotion class; the shorter replay backlog;
  * the name. So every manager computes the same ranking (I13).
  */
-public record CandidateRanking(Optional<FailoverCandidate> best, List<Ranked> ranking) {
+public record CandidateRanking(Optional<FailoverCandidate> best, List<RankedCandidate> ranking) {
 
   /**
    * @param preferred the node that wins a tie, such as the target of a switchover
@@ -51,9 +51,10 @@ public record CandidateRanking(Optional<FailoverCandidate> best, List<Ranked> ra
             .filter(r -> r.common().equals(sorted.getFirst().common()))
             .filter(r -> promotion(state, r.node()) != PromotionPriority.MUST_NOT)
             .findFirst();
-    List<Ranked> ranking = new ArrayList<>();
+    List<RankedCandidate> ranking = new ArrayList<>();
     for (FailoverCandidate r : sorted) {
-      ranking.add(new Ranked(r.node(), r.end(), standing(state, r, best, sorted.getFirst())));
+      ranking.add(
+          new RankedCandidate(r.node(), r.end(), standing(state, r, best, sorted.getFirst())));
     }
     return new CandidateRanking(best, ranking);
   }

@@ -1,18 +1,18 @@
 package dev.primacy.core.candidate;
 
-import dev.primacy.core.view.ClusterView;
 import static dev.primacy.core.safeguard.Safeguard.DETACH_BEFORE_COUNTING;
 
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Lineage;
-import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation.ChoosingPrimary;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -64,27 +64,28 @@ public record FailoverCandidate(
    * Returns the nodes that could become candidates if an epoch began now: those that have data and
    * whose agent answers.
    */
-  public static List<FailoverCandidate> conceivable(ClusterView view) {
+  public static List<FailoverCandidate> potential(ClusterView view) {
     List<FailoverCandidate> candidates = new ArrayList<>();
     for (NodeId node : view.state().nodes().ids()) {
       view.report(node)
           .filter(r -> !view.hasVoidData(r))
-          .flatMap(r -> conceivable(view, r))
+          .flatMap(r -> potential(view, r))
           .ifPresent(candidates::add);
     }
     return candidates;
   }
 
   private static Optional<FailoverCandidate> standby(
-      ClusterView view, AgentReport report, boolean frozen) {
+      ClusterView view, AgentReport report, boolean mustBeDetached) {
     return report.server() instanceof ObservedServer.Standby s
-            && (!frozen || (s.isDetached() && s.settled()))
-            && view.state().reigns().stream().noneMatch(reign -> beganTooEarly(reign, s))
+            && (!mustBeDetached || (s.isDetached() && s.settled()))
+            && view.state().primaryEpochs().stream()
+                .noneMatch(primaryEpoch -> beganTooEarly(primaryEpoch, s))
         ? Optional.of(
             new FailoverCandidate(
                 report.node(),
                 s.end(),
-                common(view.state().reigns(), s.lineage(), s.end()),
+                common(view.state().primaryEpochs(), s.lineage(), s.end()),
                 s.lineage(),
                 s.replayed(),
                 s.marker(),
@@ -95,30 +96,32 @@ public record FailoverCandidate(
   }
 
   /**
-   * Whether the standby is on the primary epoch's timeline, but lacks WAL from before it: the promotion
-   * ended at a damaged record. It would outrank nodes that hold more acknowledged commits.
+   * Whether the standby is on the primary epoch's timeline, but lacks WAL from before it: the
+   * promotion ended at a damaged record. It would outrank nodes that hold more acknowledged
+   * commits.
    */
-  private static boolean beganTooEarly(Reign reign, ObservedServer.Standby standby) {
-    return reign.origin() == Reign.Origin.PROMOTED
-        && standby.lineage().entered(standby.end(), reign.timeline())
-        && !standby.lineage().contains(reign.start());
+  private static boolean beganTooEarly(PrimaryEpoch primaryEpoch, ObservedServer.Standby standby) {
+    return primaryEpoch.origin() == PrimaryEpoch.Origin.PROMOTED
+        && standby.lineage().entered(standby.end(), primaryEpoch.timeline())
+        && !standby.lineage().contains(primaryEpoch.start());
   }
 
-  private static Position common(List<Reign> reigns, Lineage lineage, Position end) {
-    return reigns.stream()
-        .map(reign -> reign.written().sharedWith(lineage, end))
+  private static Position common(List<PrimaryEpoch> primaryEpochs, Lineage lineage, Position end) {
+    return primaryEpochs.stream()
+        .map(primaryEpoch -> primaryEpoch.writtenLineage().sharedWith(lineage, end))
         .max(Comparator.naturalOrder())
         .orElse(end);
   }
 
-  private static Optional<FailoverCandidate> conceivable(ClusterView view, AgentReport report) {
+  private static Optional<FailoverCandidate> potential(ClusterView view, AgentReport report) {
     Optional<FailoverCandidate> standby = standby(view, report, false);
     if (standby.isPresent() || !(report.server() instanceof ObservedServer.Down)) {
       return standby;
     }
     // A stopped server can report the end of its WAL only after a start. Until then, assume the
     // last position that is known of the primary epoch.
-    Optional<Position> end = view.lastSampled().or(() -> view.state().reign().map(r -> r.start()));
+    Optional<Position> end =
+        view.lastSampled().or(() -> view.state().primaryEpoch().map(r -> r.start()));
     return end.map(position ->
         new FailoverCandidate(
             report.node(),

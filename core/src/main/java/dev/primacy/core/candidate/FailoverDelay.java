@@ -1,14 +1,14 @@
 package dev.primacy.core.candidate;
 
-import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation;
 import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.view.ClusterView;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -31,7 +31,7 @@ public final class FailoverDelay {
   public static Duration forSilence(ClusterState state) {
     // The possible loss of an asynchronous primary grows while it is not seen. After a delay, it
     // could exceed what a failover may lose without an operator.
-    return state.reign().filter(Reign::mayBeAsync).isPresent()
+    return state.primaryEpoch().filter(PrimaryEpoch::mayBeAsync).isPresent()
         ? Duration.ZERO
         : state.policy().budget().delayAfter(state.failovers());
   }
@@ -66,10 +66,10 @@ public final class FailoverDelay {
   private static Duration forRestart(ClusterView view, Operation.ChoosingPrimary begun) {
     Policy.Budget budget = view.state().policy().budget();
     int earlier = view.state().crashes() - 1;
-    boolean ordered = begun.preferred().isPresent() || begun.forced().isPresent();
+    boolean requested = begun.preferred().isPresent() || begun.forced().isPresent();
     // A server that always crashes before its first commit, as on a full disk, does not come back.
-    boolean neverServes = view.state().reigns().size() - 1 > budget.failovers();
-    if (ordered || neverServes || !begun.cause().isCrash() || earlier < budget.failovers()) {
+    boolean neverServes = view.state().primaryEpochs().size() - 1 > budget.failovers();
+    if (requested || neverServes || !begun.cause().isCrash() || earlier < budget.failovers()) {
       return Duration.ZERO;
     }
     return view.report(begun.cause().node())

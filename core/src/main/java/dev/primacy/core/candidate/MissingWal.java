@@ -1,10 +1,10 @@
 package dev.primacy.core.candidate;
 
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
-import dev.primacy.core.durability.Reign;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -18,26 +18,31 @@ import java.util.stream.Stream;
 public record MissingWal(FailoverCandidate candidate, Optional<Position> seen, long atLeast) {
 
   /**
-   * @param told an end of the primary's WAL that was known earlier; it may be further than what is
-   *     known now
+   * @param knownEarlier an end of the primary's WAL that was known earlier; it may be further than
+   *     what is known now
    */
   public static MissingWal of(
-      ClusterView view, Reign reign, FailoverCandidate candidate, Optional<Position> told) {
-    // If a later primary epoch began with a promotion, its start includes everything of this primary epoch. So no
+      ClusterView view,
+      PrimaryEpoch primaryEpoch,
+      FailoverCandidate candidate,
+      Optional<Position> knownEarlier) {
+    // If a later primary epoch began with a promotion, its start includes everything of this
+    // primary epoch. So no
     // more than that can be missing. A later reinstatement does not count: that primary keeps its
     // earlier durability rules until it has loaded the new one.
-    Optional<Reign> later =
-        view.state().reigns().stream()
-            .filter(r -> reign.epoch().isBefore(r.epoch()))
-            .filter(r -> !r.timeline().equals(reign.timeline()))
+    Optional<PrimaryEpoch> later =
+        view.state().primaryEpochs().stream()
+            .filter(r -> primaryEpoch.epoch().isBefore(r.epoch()))
+            .filter(r -> !r.timeline().equals(primaryEpoch.timeline()))
             .findFirst();
     if (later.isPresent()) {
       Optional<Position> end = Optional.of(later.get().start());
       return of(candidate, later.get().lineage(), end, Stream.empty());
     }
     Optional<Position> sampled =
-        Stream.concat(view.lastSampled().stream(), told.stream()).max(Position::compareTo);
-    return of(candidate, reign.written(), sampled, others(view, reign, candidate));
+        Stream.concat(view.lastSampled().stream(), knownEarlier.stream()).max(Position::compareTo);
+    return of(
+        candidate, primaryEpoch.writtenLineage(), sampled, others(view, primaryEpoch, candidate));
   }
 
   /** Returns the number of missing bytes; empty if only a part of it is known. */
@@ -46,15 +51,15 @@ public record MissingWal(FailoverCandidate candidate, Optional<Position> seen, l
   }
 
   /**
-   * Returns the WAL ends of the other nodes on the primary epoch's timeline. They received that WAL from
-   * its primary.
+   * Returns the WAL ends of the other nodes on the primary epoch's timeline. They received that WAL
+   * from its primary.
    */
   private static Stream<Position> others(
-      ClusterView view, Reign reign, FailoverCandidate candidate) {
-    return view.sights().entrySet().stream()
+      ClusterView view, PrimaryEpoch primaryEpoch, FailoverCandidate candidate) {
+    return view.observationsByNode().entrySet().stream()
         .filter(e -> !e.getKey().equals(candidate.node()))
         .flatMap(e -> e.getValue().furthest().stream())
-        .filter(p -> p.timeline().equals(reign.timeline()));
+        .filter(p -> p.timeline().equals(primaryEpoch.timeline()));
   }
 
   private static MissingWal of(

@@ -1,16 +1,16 @@
 package dev.primacy.core.candidate;
 
-import dev.primacy.core.view.ClusterView;
 import static dev.primacy.core.safeguard.Safeguard.FORCE_NEEDS_PRIMARY_DOWN;
 import static dev.primacy.core.safeguard.Safeguard.FORCE_RECHECKS_LOSS;
 
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.FencingEvidence;
-import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation.ChoosingPrimary;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.ForcedFailover;
+import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.view.ClusterView;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -20,7 +20,7 @@ import java.util.Optional;
  * managers have no evidence of their own. The statements count only for that failover, for the old
  * primary and for the node that the operator named.
  */
-public record OperatorEvidence(ClusterView view, Optional<ForcedFailover> order) {
+public record OperatorEvidence(ClusterView view, Optional<ForcedFailover> request) {
 
   static OperatorEvidence in(ClusterView view) {
     return new OperatorEvidence(
@@ -37,44 +37,45 @@ public record OperatorEvidence(ClusterView view, Optional<ForcedFailover> order)
    * <p>Accepting a loss is not such a statement. A primary that is only cut off may go on
    * acknowledging commits beside its successor, without any limit.
    */
-  Optional<FencingEvidence> fence(Reign reign) {
-    return order
-        .filter(f -> f.from().equals(reign.primary()))
+  Optional<FencingEvidence> fence(PrimaryEpoch primaryEpoch) {
+    return request
+        .filter(f -> f.from().equals(primaryEpoch.primary()))
         .filter(f -> f.fromIsDown() || view.safeguards().isOff(FORCE_NEEDS_PRIMARY_DOWN))
-        .filter(_ -> !isSeenAlive(view, reign.primary()))
+        .filter(_ -> !isSeenAlive(view, primaryEpoch.primary()))
         .map(f ->
-            new FencingEvidence.OperatorOverride(reign.epoch(), reign.primary(), f.requestedBy()));
+            new FencingEvidence.OperatorOverride(
+                primaryEpoch.epoch(), primaryEpoch.primary(), f.requestedBy()));
   }
 
   /**
    * Returns the operator's acceptance of a loss. The named node must hold the most WAL of all
    * candidates. As far as known now, it must not lack more than the operator accepted.
    */
-  Optional<Completeness> loss(Reign reign, List<FailoverCandidate> candidates) {
+  Optional<Completeness> loss(PrimaryEpoch primaryEpoch, List<FailoverCandidate> candidates) {
     Optional<FailoverCandidate> highest =
         candidates.stream().max(Comparator.comparing(FailoverCandidate::common));
-    if (order.flatMap(ForcedFailover::accepted).isEmpty()) {
+    if (request.flatMap(ForcedFailover::accepted).isEmpty()) {
       return Optional.empty();
     }
-    ForcedFailover given = order.get();
+    ForcedFailover given = request.get();
     return candidates.stream()
         .filter(r -> r.node().equals(given.to()))
         .filter(r -> highest.filter(h -> !r.common().isBefore(h.common())).isPresent())
         .findFirst()
-        .flatMap(r -> loss(reign, given, given.accepted().get(), r));
+        .flatMap(r -> loss(primaryEpoch, given, given.accepted().get(), r));
   }
 
   private Optional<Completeness> loss(
-      Reign reign,
+      PrimaryEpoch primaryEpoch,
       ForcedFailover given,
       ForcedFailover.Accepted accepted,
       FailoverCandidate candidate) {
     // Measure again: the managers may have learned of more WAL since the operator saw the figure.
-    MissingWal lacks = MissingWal.of(view, reign, candidate, accepted.seen());
+    MissingWal lacks = MissingWal.of(view, primaryEpoch, candidate, accepted.seen());
     return lacks.atLeast() <= accepted.bytes() || view.safeguards().isOff(FORCE_RECHECKS_LOSS)
         ? Optional.of(
             new Completeness.LossAccepted(
-                reign.epoch(),
+                primaryEpoch.epoch(),
                 candidate.node(),
                 lacks.bytes(),
                 accepted.bytes(),

@@ -1,21 +1,21 @@
 package dev.primacy.core.candidate;
 
-import dev.primacy.core.view.NoActionReason;
-import dev.primacy.core.view.ClusterView;
 import static dev.primacy.core.safeguard.Safeguard.REINSTATE_ON_HIGHEST_TIMELINE;
 
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.FencingEvidence;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation.ChoosingPrimary;
-import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.evidence.PrimaryChoice;
-import dev.primacy.core.evidence.Ranked;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.evidence.RankedCandidate;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.NoActionReason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -34,15 +34,16 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
     List<FailoverCandidate> candidates =
         all.stream().filter(c -> !UnfollowedPrimary.isPassedOver(view, begun, c.node())).toList();
     Optional<PrimaryChoice> reinstated =
-        pledgedPrimary(view, begun).flatMap(old -> reinstate(view, begun, candidates, old));
+        promisedPrimary(view, begun).flatMap(old -> reinstate(view, begun, candidates, old));
     return reinstated.isPresent()
         ? new PrimaryChoiceResult(reinstated, NoActionReason.NOTHING_TO_DO)
         : promote(view, begun, candidates);
   }
 
   /** Returns the old primary if it runs as before and its agent has promised the new epoch. */
-  public static Optional<FailoverCandidate> pledgedPrimary(ClusterView view, ChoosingPrimary begun) {
-    return reinstatable(view).stream().flatMap(r -> pledged(view, begun, r).stream()).findFirst();
+  public static Optional<FailoverCandidate> promisedPrimary(
+      ClusterView view, ChoosingPrimary begun) {
+    return reinstatable(view).stream().flatMap(r -> promised(view, begun, r).stream()).findFirst();
   }
 
   /**
@@ -56,25 +57,25 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
    *   <li>In the next failover, b is back. It outranks every node that holds these commits.
    * </ol>
    */
-  public static List<Reign> reinstatable(ClusterView view) {
-    List<Reign> reigns = view.state().reigns();
-    return reigns.reversed().stream()
+  public static List<PrimaryEpoch> reinstatable(ClusterView view) {
+    List<PrimaryEpoch> primaryEpochs = view.state().primaryEpochs();
+    return primaryEpochs.reversed().stream()
         .filter(r ->
-            reigns.stream().noneMatch(other -> r.timeline().isBelow(other.timeline()))
+            primaryEpochs.stream().noneMatch(other -> r.timeline().isBelow(other.timeline()))
                 || view.safeguards().isOff(REINSTATE_ON_HIGHEST_TIMELINE))
         .toList();
   }
 
-  private static Optional<FailoverCandidate> pledged(
-      ClusterView view, ChoosingPrimary begun, Reign reign) {
+  private static Optional<FailoverCandidate> promised(
+      ClusterView view, ChoosingPrimary begun, PrimaryEpoch primaryEpoch) {
     Optional<AgentReport> report =
-        view.report(reign.primary())
+        view.report(primaryEpoch.primary())
             .filter(r -> r.obeys(view.state().epoch(), begun.index()))
-            .filter(r -> r.memory().goal() instanceof Goal.Pledged)
-            .filter(r -> r.memory().vouchesFor(reign.grant()));
+            .filter(r -> r.memory().goal() instanceof Goal.PromiseOnly)
+            .filter(r -> r.memory().isEvidenceFor(primaryEpoch.grant()));
     return report.flatMap(r ->
         r.server() instanceof ObservedServer.Primary p
-                && p.lineage().current().equals(reign.timeline())
+                && p.lineage().current().equals(primaryEpoch.timeline())
                 && !view.isStuck(p)
             ? Optional.of(
                 new FailoverCandidate(
@@ -106,14 +107,15 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
     if (fences.isEmpty() || completeness.isEmpty()) {
       return Optional.empty();
     }
-    List<Ranked> ranking = new ArrayList<>();
-    ranking.add(new Ranked(old.node(), old.end(), Ranked.Standing.CHOSEN));
-    candidates.forEach(r -> ranking.add(new Ranked(r.node(), r.end(), Ranked.Standing.BEHIND)));
+    List<RankedCandidate> ranking = new ArrayList<>();
+    ranking.add(new RankedCandidate(old.node(), old.end(), RankedCandidate.Standing.CHOSEN));
+    candidates.forEach(
+        r -> ranking.add(new RankedCandidate(r.node(), r.end(), RankedCandidate.Standing.BEHIND)));
     return Optional.of(
         choice(
             view,
             begun,
-            Reign.Origin.REINSTATED,
+            PrimaryEpoch.Origin.REINSTATED,
             old,
             candidates,
             fences.get(),
@@ -156,7 +158,7 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
         choice(
             view,
             begun,
-            Reign.Origin.PROMOTED,
+            PrimaryEpoch.Origin.PROMOTED,
             ranking.best().get(),
             candidates,
             fences.get(),
@@ -168,12 +170,12 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
   private static PrimaryChoice choice(
       ClusterView view,
       ChoosingPrimary begun,
-      Reign.Origin origin,
+      PrimaryEpoch.Origin origin,
       FailoverCandidate candidate,
       List<FailoverCandidate> candidates,
       List<FencingEvidence> fences,
       List<Completeness> completeness,
-      List<Ranked> ranking) {
+      List<RankedCandidate> ranking) {
     List<NodeId> followers = followers(view, candidate, candidates);
     return new PrimaryChoice(
         candidate.node(),

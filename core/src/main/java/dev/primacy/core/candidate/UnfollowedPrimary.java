@@ -1,14 +1,14 @@
 package dev.primacy.core.candidate;
 
-import dev.primacy.core.view.ClusterView;
-import dev.primacy.core.view.PeerConnections;
-import dev.primacy.core.id.NodeId;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.operation.Operation.Promoting;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.evidence.Verdict;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.PeerConnections;
 import java.time.Duration;
 import java.util.List;
 
@@ -36,7 +36,7 @@ public final class UnfollowedPrimary {
 
   /** Whether it waits for its standbys, and every node that tried to connect to it has failed. */
   public static boolean isUnreachable(ClusterView view) {
-    NodeId primary = view.state().reigns().getLast().primary();
+    NodeId primary = view.state().primaryEpochs().getLast().primary();
     PeerConnections connections = PeerConnections.of(view);
     return isSuspected(view)
         && !connections.isReached(primary)
@@ -57,12 +57,14 @@ public final class UnfollowedPrimary {
 
   /** Evidence that the new primary must be replaced; empty if it need not, or that is no help. */
   public static List<Observation> evidence(ClusterView view) {
-    List<Reign> reigns = view.state().reigns();
-    NodeId primary = reigns.getLast().primary();
+    List<PrimaryEpoch> primaryEpochs = view.state().primaryEpochs();
+    NodeId primary = primaryEpochs.getLast().primary();
     PeerConnections connections = PeerConnections.of(view);
     // The first of these primary epochs is the last confirmed one.
     boolean isFirstAttempt =
-        reigns.stream().skip(1).allMatch(reign -> reign.primary().equals(primary));
+        primaryEpochs.stream()
+            .skip(1)
+            .allMatch(primaryEpoch -> primaryEpoch.primary().equals(primary));
     boolean othersAreReached =
         view.state().nodes().ids().stream()
             .anyMatch(node -> !node.equals(primary) && connections.isReached(node));

@@ -1,12 +1,12 @@
 package dev.primacy.core.cluster;
 
-import dev.primacy.core.id.ClusterId;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.cluster.Entry.Change.CreateCluster;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
 import dev.primacy.core.cluster.Entry.Change.RaiseFeatureLevel;
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.safeguard.Safeguards;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,24 +20,24 @@ import java.util.TreeMap;
  *
  * @param deleted for each name, the last cluster that was deleted under it
  * @param featureLevel the level of commands that every manager understands
- * @param orders the latest requests of operators, newest last
+ * @param requests the latest requests of operators, newest last
  */
 public record AllClusters(
     SortedMap<ClusterId, ClusterState> byId,
     SortedMap<ClusterId, Tombstone> deleted,
     int featureLevel,
-    List<RecordedOrder> orders) {
+    List<RecordedRequest> requests) {
 
   /** The level of this build. Raise it with each kind of entry that older builds do not know. */
   public static final int NEWEST_LEVEL = 2;
 
-  static final int ORDERS_KEPT = 1000;
+  static final int REQUESTS_KEPT = 1000;
 
   public static final AllClusters NONE =
       new AllClusters(Collections.emptySortedMap(), Collections.emptySortedMap(), 1, List.of());
 
   public AllClusters {
-    orders = List.copyOf(orders);
+    requests = List.copyOf(requests);
     deleted = Collections.unmodifiableSortedMap(new TreeMap<>(deleted));
     byId = Collections.unmodifiableSortedMap(new TreeMap<>(byId));
   }
@@ -116,10 +116,10 @@ public record AllClusters(
             : done(with(change.record().recovered(change, index, entry.atMillis())));
       }
       case RaiseFeatureLevel(int level) ->
-          done(new AllClusters(byId, deleted, Math.max(level, featureLevel), orders));
+          done(new AllClusters(byId, deleted, Math.max(level, featureLevel), requests));
       // A manager repeats the entry if its result is unknown.
-      case Entry.Change.RecordOrder(RecordedOrder order) ->
-          done(orders.contains(order) ? this : with(order));
+      case Entry.Change.RecordRequest(RecordedRequest request) ->
+          done(requests.contains(request) ? this : with(request));
     };
   }
 
@@ -138,7 +138,7 @@ public record AllClusters(
     }
     TreeMap<ClusterId, Tombstone> tombstones = new TreeMap<>(deleted);
     tombstones.put(id, new Tombstone(state.generation(), state.epoch(), state.revision()));
-    return done(new AllClusters(remaining, tombstones, featureLevel, orders));
+    return done(new AllClusters(remaining, tombstones, featureLevel, requests));
   }
 
   private static Applied done(AllClusters states) {
@@ -148,13 +148,13 @@ public record AllClusters(
   private AllClusters with(ClusterState state) {
     TreeMap<ClusterId, ClusterState> next = new TreeMap<>(byId);
     next.put(state.id(), state);
-    return new AllClusters(next, deleted, featureLevel, orders);
+    return new AllClusters(next, deleted, featureLevel, requests);
   }
 
-  private AllClusters with(RecordedOrder order) {
-    List<RecordedOrder> next = new ArrayList<>(orders);
-    next.add(order);
-    if (next.size() > ORDERS_KEPT) {
+  private AllClusters with(RecordedRequest request) {
+    List<RecordedRequest> next = new ArrayList<>(requests);
+    next.add(request);
+    if (next.size() > REQUESTS_KEPT) {
       next.removeFirst();
     }
     return new AllClusters(byId, deleted, featureLevel, next);

@@ -1,27 +1,5 @@
 package dev.primacy.core.cluster;
 
-import dev.primacy.core.id.ClusterId;
-import dev.primacy.core.operation.Switchover;
-import dev.primacy.core.operation.OperationProblem;
-import dev.primacy.core.evidence.Loss;
-import dev.primacy.core.wal.Timeline;
-import dev.primacy.core.wal.Lineage;
-import dev.primacy.core.evidence.PrimaryChoice;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.durability.SyncStandbyGrant;
-import dev.primacy.core.operation.ForcedFailover;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.evidence.FencingEvidence;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.evidence.Verdict;
-import dev.primacy.core.evidence.EpochCause;
-import dev.primacy.core.id.RecoveryGeneration;
-import dev.primacy.core.operation.Operation;
-import dev.primacy.core.durability.LoggedDurabilityRule;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.operation.OperationRecord;
-import dev.primacy.core.wal.Lsn;
 import static dev.primacy.core.durability.LoggedDurabilityRule.Stage.ACTIVE;
 import static dev.primacy.core.durability.LoggedDurabilityRule.Stage.PENDING;
 import static dev.primacy.core.safeguard.Safeguard.COMPARE_AND_SET;
@@ -30,13 +8,6 @@ import static dev.primacy.core.safeguard.Safeguard.ONE_CHOICE_PER_EPOCH;
 import static dev.primacy.core.safeguard.Safeguard.UNIQUE_GRANTS;
 
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
-import dev.primacy.core.operation.Operation.Bootstrapping;
-import dev.primacy.core.operation.Operation.ChoosingPrimary;
-import dev.primacy.core.operation.Operation.Created;
-import dev.primacy.core.operation.Operation.PreparingSwitchover;
-import dev.primacy.core.operation.Operation.Promoting;
-import dev.primacy.core.operation.Operation.Steady;
-import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.cluster.ReplicatedCommand.ActivateRule;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginEpoch;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginForcedFailover;
@@ -56,7 +27,36 @@ import dev.primacy.core.cluster.ReplicatedCommand.RemoveNode;
 import dev.primacy.core.cluster.ReplicatedCommand.ResumeFailovers;
 import dev.primacy.core.cluster.ReplicatedCommand.StopPrimary;
 import dev.primacy.core.cluster.ReplicatedCommand.UpdateSettings;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.evidence.FencingEvidence;
+import dev.primacy.core.evidence.Loss;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.id.RecoveryGeneration;
+import dev.primacy.core.operation.ForcedFailover;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.Operation.Bootstrapping;
+import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.operation.Operation.Created;
+import dev.primacy.core.operation.Operation.PreparingSwitchover;
+import dev.primacy.core.operation.Operation.Promoting;
+import dev.primacy.core.operation.Operation.Steady;
+import dev.primacy.core.operation.Operation.StoppingPrimary;
+import dev.primacy.core.operation.OperationProblem;
+import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -68,7 +68,7 @@ import java.util.OptionalLong;
  * @param generation the generation of the managers that decide on this cluster
  * @param systemId PostgreSQL's system identifier, once the first node is created
  * @param epoch the newest epoch that was begun
- * @param reigns the last confirmed primary epoch and each one chosen since, oldest first
+ * @param primaryEpochs the last confirmed primary epoch and each one chosen since, oldest first
  * @param lastGrant the highest grant number given; none is ever given twice
  * @param failovers the number of automatic failovers in succession; a primary that lasts or an
  *     operator sets it back to 0 (see {@link Policy.Budget})
@@ -82,7 +82,7 @@ public record ClusterState(
     OptionalLong systemId,
     Epoch epoch,
     Operation operation,
-    List<Reign> reigns,
+    List<PrimaryEpoch> primaryEpochs,
     Nodes nodes,
     long lastGrant,
     int failovers,
@@ -92,7 +92,7 @@ public record ClusterState(
     long revision) {
 
   public ClusterState {
-    reigns = List.copyOf(reigns);
+    primaryEpochs = List.copyOf(primaryEpochs);
     history = List.copyOf(history);
   }
 
@@ -120,27 +120,30 @@ public record ClusterState(
   }
 
   /**
-   * The current epoch with its primary. Empty before the first primary, and from the beginning of an
-   * epoch until its primary is chosen.
+   * The current epoch with its primary. Empty before the first primary, and from the beginning of
+   * an epoch until its primary is chosen.
    */
-  public Optional<Reign> reign() {
-    return reigns.isEmpty() || !reigns.getLast().epoch().equals(epoch)
+  public Optional<PrimaryEpoch> primaryEpoch() {
+    return primaryEpochs.isEmpty() || !primaryEpochs.getLast().epoch().equals(epoch)
         ? Optional.empty()
-        : Optional.of(reigns.getLast());
+        : Optional.of(primaryEpochs.getLast());
   }
 
   /** The node that is, or is about to become, primary in the current epoch. */
   public Optional<NodeId> primary() {
-    return reign().map(Reign::primary);
+    return primaryEpoch().map(PrimaryEpoch::primary);
   }
 
   /**
    * Whether the primary needs a lease: the policy has one, and a rule with W = 0 may be in effect.
-   * A reinstated primary keeps the rules of its earlier primary epoch until it has loaded the new one.
+   * A reinstated primary keeps the rules of its earlier primary epoch until it has loaded the new
+   * one.
    */
   public boolean isLeased(NodeId primary) {
     return policy.lease().isPresent()
-        && reigns.stream().filter(r -> r.primary().equals(primary)).anyMatch(Reign::mayBeAsync);
+        && primaryEpochs.stream()
+            .filter(r -> r.primary().equals(primary))
+            .anyMatch(PrimaryEpoch::mayBeAsync);
   }
 
   /** How many more automatic failovers happen without a delay; may be negative. */
@@ -149,10 +152,10 @@ public record ClusterState(
   }
 
   /** The last confirmed primary epoch, which is the one that subscribers see. */
-  public Optional<Reign> confirmed() {
-    return reigns.isEmpty() || operation instanceof Bootstrapping
+  public Optional<PrimaryEpoch> confirmed() {
+    return primaryEpochs.isEmpty() || operation instanceof Bootstrapping
         ? Optional.empty()
-        : Optional.of(reigns.getFirst());
+        : Optional.of(primaryEpochs.getFirst());
   }
 
   /**
@@ -166,7 +169,7 @@ public record ClusterState(
         systemId,
         epoch,
         operation,
-        reigns,
+        primaryEpochs,
         nodes,
         lastGrant,
         failovers,
@@ -206,24 +209,25 @@ public record ClusterState(
     Draft draft = new Draft(this, index, safeguards);
     switch (command) {
       case Register c -> draft.register(c);
-      case UpdateSettings c when nodes.find(c.node()).isPresent() -> draft.describe(c);
-      case Bootstrap(NodeId node) when !hasHadPrimary() && isStandby(node) -> draft.found(node);
-      case Bootstrapped(long id) when operation instanceof Bootstrapping -> draft.founded(id);
-      case PrepareSwitchover(Switchover order)
-          when operation instanceof Steady && isPlannable(order) ->
-          draft.prepare(order, atMillis);
+      case UpdateSettings c when nodes.find(c.node()).isPresent() -> draft.updateSettings(c);
+      case Bootstrap(NodeId node) when !hasHadPrimary() && isStandby(node) -> draft.bootstrap(node);
+      case Bootstrapped(long id) when operation instanceof Bootstrapping -> draft.bootstrapped(id);
+      case PrepareSwitchover(Switchover request)
+          when operation instanceof Steady && isValidSwitchover(request) ->
+          draft.prepare(request, atMillis);
       case CancelSwitchover(OperationProblem problem)
           when operation instanceof PreparingSwitchover ->
           draft.cancel(problem, atMillis);
       case StopPrimary c
           when operation instanceof PreparingSwitchover p && epoch.isBefore(c.epoch()) ->
-          draft.retire(p, c);
+          draft.stopPrimary(p, c);
       case BeginSwitchoverEpoch c
-          when operation instanceof StoppingPrimary r && isParty(r.order(), c.preferred()) ->
-          draft.candidate(c);
+          when operation instanceof StoppingPrimary r
+              && isSourceOrTarget(r.request(), c.preferred()) ->
+          draft.beginSwitchoverEpoch(c);
       case BeginEpoch c when hasHadPrimary() && epoch.isBefore(c.epoch()) ->
           draft.begin(c, atMillis);
-      case BeginForcedFailover c when hasHadPrimary() && isForceable(c.order()) ->
+      case BeginForcedFailover c when hasHadPrimary() && isForceable(c.request()) ->
           draft.force(c, atMillis);
       case Choose c when mayChoose(c, safeguards) && areNodes(c.choice()) ->
           draft.choose(c.choice());
@@ -275,14 +279,14 @@ public record ClusterState(
         || operation instanceof Promoting;
   }
 
-  private boolean isPlannable(Switchover order) {
-    return primary().filter(order.from()::equals).isPresent() && isStandby(order.to());
+  private boolean isValidSwitchover(Switchover request) {
+    return primary().filter(request.from()::equals).isPresent() && isStandby(request.to());
   }
 
-  private boolean isForceable(ForcedFailover order) {
-    return epoch.isBefore(order.epoch())
-        && reigns.getLast().primary().equals(order.from())
-        && nodes.find(order.to()).isPresent();
+  private boolean isForceable(ForcedFailover request) {
+    return epoch.isBefore(request.epoch())
+        && primaryEpochs.getLast().primary().equals(request.from())
+        && nodes.find(request.to()).isPresent();
   }
 
   private boolean isUnmeasured(MeasureLoss c) {
@@ -292,8 +296,8 @@ public record ClusterState(
         .anyMatch(l -> l.primary().equals(c.primary()) && l.bytes().isEmpty());
   }
 
-  private static boolean isParty(Switchover order, NodeId node) {
-    return order.from().equals(node) || order.to().equals(node);
+  private static boolean isSourceOrTarget(Switchover request, NodeId node) {
+    return request.from().equals(node) || request.to().equals(node);
   }
 
   private boolean isStandby(NodeId node) {
@@ -310,7 +314,7 @@ public record ClusterState(
   public boolean mayLoseData(NodeId node) {
     return isStandby(node)
         && (!isEvidence(node)
-            || reign()
+            || primaryEpoch()
                 .map(r -> r.newestRule().rule())
                 .filter(rule -> rule.lacksSyncStandbys() && !rule.names(node))
                 .isPresent());
@@ -324,7 +328,7 @@ public record ClusterState(
   public boolean isSpare(NodeId node) {
     return operation instanceof Steady
         && isStandby(node)
-        && reign()
+        && primaryEpoch()
             .map(r -> r.newestRule().rule())
             .filter(rule ->
                 rule.syncStandbys().stream().filter(a -> !a.node().equals(node)).count()
@@ -337,10 +341,11 @@ public record ClusterState(
    * effect names the node, unless the node has since registered again without its memory.
    */
   public boolean isEvidence(NodeId node) {
-    long enrolled = nodes.find(node).map(Node::enrolled).orElse(0L);
-    return reign()
-        .filter(reign ->
-            reign.rules().stream().anyMatch(r -> r.rule().names(node) && enrolled <= r.number()))
+    long enrolled = nodes.find(node).map(Node::registrationIndex).orElse(0L);
+    return primaryEpoch()
+        .filter(primaryEpoch ->
+            primaryEpoch.rules().stream()
+                .anyMatch(r -> r.rule().names(node) && enrolled <= r.number()))
         .isPresent();
   }
 
@@ -348,7 +353,7 @@ public record ClusterState(
   public boolean isRemovable(NodeId node) {
     return operation instanceof Steady
         && isStandby(node)
-        && reigns.getLast().rules().stream().noneMatch(r -> r.rule().names(node));
+        && primaryEpochs.getLast().rules().stream().noneMatch(r -> r.rule().names(node));
   }
 
   private boolean mayAcknowledge(DurabilityRule rule) {
@@ -372,7 +377,7 @@ public record ClusterState(
   }
 
   private boolean isPending(long number) {
-    return reign().stream()
+    return primaryEpoch().stream()
         .flatMap(r -> r.rules().stream())
         .anyMatch(r -> r.number() == number && r.stage() == PENDING);
   }
@@ -389,7 +394,7 @@ public record ClusterState(
      */
     private static final int EPOCHS_LEFT_FREE = 10;
 
-    private static final int ADMISSIONS_LEFT_FREE = 1000;
+    private static final int GRANTS_LEFT_FREE = 1000;
 
     private final ClusterState before;
     private final long index;
@@ -398,7 +403,7 @@ public record ClusterState(
     private OptionalLong systemId;
     private Epoch epoch;
     private Operation operation;
-    private final List<Reign> reigns;
+    private final List<PrimaryEpoch> primaryEpochs;
     private Nodes nodes;
     private long lastGrant;
     private int failovers;
@@ -413,7 +418,7 @@ public record ClusterState(
       systemId = before.systemId();
       epoch = before.epoch();
       operation = before.operation();
-      reigns = new ArrayList<>(before.reigns());
+      primaryEpochs = new ArrayList<>(before.primaryEpochs());
       nodes = before.nodes();
       lastGrant = before.lastGrant();
       failovers = before.failovers();
@@ -429,7 +434,7 @@ public record ClusterState(
       nodes = nodes.with(c.node(), new Node(c.settings(), index, Optional.empty(), rebuild));
     }
 
-    void describe(ReplicatedCommand.UpdateSettings c) {
+    void updateSettings(ReplicatedCommand.UpdateSettings c) {
       nodes = nodes.changed(c.node(), node -> node.withSettings(c.settings()));
     }
 
@@ -437,8 +442,8 @@ public record ClusterState(
      * Makes {@code node} the first primary. This also replaces an earlier choice that was never
      * bootstrapped.
      */
-    void found(NodeId node) {
-      reigns.clear();
+    void bootstrap(NodeId node) {
+      primaryEpochs.clear();
       epoch = epoch.next();
       operation = new Bootstrapping();
       LoggedDurabilityRule rule =
@@ -447,11 +452,11 @@ public record ClusterState(
               DurabilityRule.NONE_REQUIRED,
               ACTIVE,
               Optional.of(new LoggedDurabilityRule.Floor.FirstWal(Timeline.FIRST)));
-      reigns.add(
-          new Reign(
+      primaryEpochs.add(
+          new PrimaryEpoch(
               epoch,
               node,
-              Reign.Origin.BOOTSTRAPPED,
+              PrimaryEpoch.Origin.BOOTSTRAPPED,
               index,
               Timeline.FIRST,
               ++lastGrant,
@@ -461,14 +466,14 @@ public record ClusterState(
               false));
     }
 
-    void founded(long id) {
+    void bootstrapped(long id) {
       systemId = OptionalLong.of(id);
       operation = new Steady();
     }
 
-    void prepare(Switchover order, long atMillis) {
-      operation = new PreparingSwitchover(order, index);
-      remember(OperationRecord.planned(index, epoch.next(), order, atMillis));
+    void prepare(Switchover request, long atMillis) {
+      operation = new PreparingSwitchover(request, index);
+      addToHistory(OperationRecord.planned(index, epoch.next(), request, atMillis));
     }
 
     void cancel(OperationProblem problem, long atMillis) {
@@ -476,27 +481,27 @@ public record ClusterState(
       replaceLastRecord(history.getLast().aborted(atMillis, problem));
     }
 
-    void retire(PreparingSwitchover prepared, StopPrimary c) {
+    void stopPrimary(PreparingSwitchover prepared, StopPrimary c) {
       epoch = c.epoch();
-      operation = new StoppingPrimary(prepared.order(), index);
-      replaceLastRecord(history.getLast().begins(epoch));
+      operation = new StoppingPrimary(prepared.request(), index);
+      replaceLastRecord(history.getLast().withEpoch(epoch));
     }
 
     /**
      * Begins the phase in which the standbys, too, stop acknowledging commits of the old primary.
      */
-    void candidate(BeginSwitchoverEpoch c) {
+    void beginSwitchoverEpoch(BeginSwitchoverEpoch c) {
       operation =
           new ChoosingPrimary(
               history.getLast().cause(), index, Optional.of(c.preferred()), Optional.empty());
-      nodes = nodes.each(Node::withoutRights);
-      replaceLastRecord(history.getLast().troubled(c.problem()));
+      nodes = nodes.each(Node::withoutGrant);
+      replaceLastRecord(history.getLast().withProblem(c.problem()));
     }
 
     void begin(BeginEpoch c, long atMillis) {
       // A forced failover covers one epoch only: the operator must accept a loss again for the
       // next.
-      Optional<ForcedFailover> still =
+      Optional<ForcedFailover> stillForced =
           safeguards.isOn(FORCE_LASTS_ONE_EPOCH) || history.isEmpty()
               ? Optional.empty()
               : history.getLast().forced();
@@ -509,17 +514,17 @@ public record ClusterState(
         crashes += c.cause().isCrash() ? 1 : 0;
       }
       epoch = c.epoch();
-      operation = new ChoosingPrimary(c.cause(), index, Optional.empty(), still);
-      nodes = nodes.each(Node::withoutRights);
-      remember(OperationRecord.begun(index, epoch, c.cause(), still, atMillis));
+      operation = new ChoosingPrimary(c.cause(), index, Optional.empty(), stillForced);
+      nodes = nodes.each(Node::withoutGrant);
+      addToHistory(OperationRecord.begun(index, epoch, c.cause(), stillForced, atMillis));
     }
 
     void force(BeginForcedFailover c, long atMillis) {
-      Optional<ForcedFailover> order = Optional.of(c.order());
-      epoch = c.order().epoch();
-      operation = new ChoosingPrimary(c.cause(), index, Optional.of(c.order().to()), order);
-      nodes = nodes.each(Node::withoutRights);
-      remember(OperationRecord.begun(index, epoch, c.cause(), order, atMillis));
+      Optional<ForcedFailover> request = Optional.of(c.request());
+      epoch = c.request().epoch();
+      operation = new ChoosingPrimary(c.cause(), index, Optional.of(c.request().to()), request);
+      nodes = nodes.each(Node::withoutGrant);
+      addToHistory(OperationRecord.begun(index, epoch, c.cause(), request, atMillis));
     }
 
     /**
@@ -533,23 +538,24 @@ public record ClusterState(
       // Managers of each generation in between may have recovered this record too, and gone on.
       long generations = Math.max(1, c.generation().number() - generation.number());
       generation = c.generation();
-      lastGrant += generations * ADMISSIONS_LEFT_FREE;
+      lastGrant += generations * GRANTS_LEFT_FREE;
       resumeFailovers(); // an operator has just looked at this cluster
       if (c.gone().isEmpty() || !before.hasHadPrimary()) {
         return;
       }
       epoch = new Epoch(epoch.number() + generations * EPOCHS_LEFT_FREE);
-      EpochCause cause = new EpochCause(reigns.getLast().primary(), Verdict.UNKNOWN, List.of());
+      EpochCause cause =
+          new EpochCause(primaryEpochs.getLast().primary(), Verdict.UNKNOWN, List.of());
       operation = new ChoosingPrimary(cause, index, Optional.empty(), Optional.empty());
-      nodes = nodes.each(Node::withoutRights);
+      nodes = nodes.each(Node::withoutGrant);
       Node.Rebuild order = new Node.Rebuild(index, RebuildReason.MISSED_RECOVERY, true);
       c.gone().forEach(node -> nodes = nodes.changed(node, n -> n.withRebuild(order)));
-      remember(
+      addToHistory(
           OperationRecord.begun(index, epoch, cause, Optional.empty(), atMillis)
-              .troubled(Optional.of(OperationProblem.managersLost(c.gone()))));
+              .withProblem(Optional.of(OperationProblem.managersLost(c.gone()))));
     }
 
-    private void remember(OperationRecord record) {
+    private void addToHistory(OperationRecord record) {
       history.replaceAll(OperationRecord::superseded);
       history.add(record);
       if (history.size() > HISTORY) {
@@ -560,19 +566,19 @@ public record ClusterState(
     void choose(PrimaryChoice choice) {
       for (FencingEvidence fence : choice.fences()) {
         if (!(fence instanceof FencingEvidence.SelfChosen)) {
-          reigns.replaceAll(r -> r.epoch().equals(fence.epoch()) ? r.asFenced() : r);
+          primaryEpochs.replaceAll(r -> r.epoch().equals(fence.epoch()) ? r.asFenced() : r);
         }
       }
-      List<Loss> losses = reigns.stream().flatMap(r -> Loss.of(r, choice).stream()).toList();
-      boolean promoted = choice.origin() == Reign.Origin.PROMOTED;
+      List<Loss> losses = primaryEpochs.stream().flatMap(r -> Loss.of(r, choice).stream()).toList();
+      boolean promoted = choice.origin() == PrimaryEpoch.Origin.PROMOTED;
       Timeline timeline = promoted ? Timeline.of(epoch, index) : choice.position().timeline();
       long own = ++lastGrant;
-      List<SyncStandbyGrant> acknowledgers = new ArrayList<>();
-      choice.followers().forEach(node -> acknowledgers.add(grant(node)));
+      List<SyncStandbyGrant> syncStandbys = new ArrayList<>();
+      choice.followers().forEach(node -> syncStandbys.add(grant(node)));
       DurabilityRule rule =
           choice.required() == 0
               ? DurabilityRule.NONE_REQUIRED
-              : DurabilityRule.any(choice.required(), acknowledgers);
+              : DurabilityRule.any(choice.required(), syncStandbys);
       Optional<LoggedDurabilityRule.Floor> floor =
           rule.isAsync()
               ? Optional.of(
@@ -580,8 +586,8 @@ public record ClusterState(
                       ? new LoggedDurabilityRule.Floor.FirstWal(timeline)
                       : new LoggedDurabilityRule.Floor.Marker(epoch))
               : Optional.empty();
-      reigns.add(
-          new Reign(
+      primaryEpochs.add(
+          new PrimaryEpoch(
               epoch,
               choice.candidate(),
               choice.origin(),
@@ -601,33 +607,33 @@ public record ClusterState(
      * precede the epoch marker in the WAL. So evidence for this epoch is now evidence for them too.
      */
     void confirm(Confirm c, long atMillis) {
-      Reign reign = reigns.getLast().withLineage(c.lineage());
-      reigns.clear();
-      reigns.add(reign);
+      PrimaryEpoch primaryEpoch = primaryEpochs.getLast().withLineage(c.lineage());
+      primaryEpochs.clear();
+      primaryEpochs.add(primaryEpoch);
       operation = new Steady();
       replaceLastRecord(history.getLast().confirmed(atMillis, c.phaseTimes()));
     }
 
     void changeRule(DurabilityRule rule) {
-      Reign reign = reigns.getLast();
-      for (SyncStandbyGrant a : reign.newestRule().rule().syncStandbys()) {
+      PrimaryEpoch primaryEpoch = primaryEpochs.getLast();
+      for (SyncStandbyGrant a : primaryEpoch.newestRule().rule().syncStandbys()) {
         if (!rule.names(a.node()) && nodes.grantOf(a.node()).filter(a::equals).isPresent()) {
-          nodes = nodes.changed(a.node(), Node::withoutRights);
+          nodes = nodes.changed(a.node(), Node::withoutGrant);
         }
       }
-      List<LoggedDurabilityRule> rules = new ArrayList<>(reign.rules());
+      List<LoggedDurabilityRule> rules = new ArrayList<>(primaryEpoch.rules());
       rules.add(new LoggedDurabilityRule(index, rule, PENDING, Optional.empty()));
-      replaceLastReign(reign.withRules(rules));
+      replaceLastPrimaryEpoch(primaryEpoch.withRules(rules));
     }
 
     void activate(ActivateRule c) {
-      Reign reign = reigns.getLast();
+      PrimaryEpoch primaryEpoch = primaryEpochs.getLast();
       List<LoggedDurabilityRule> rules =
-          reign.rules().stream()
+          primaryEpoch.rules().stream()
               .filter(r -> r.number() >= c.number())
               .map(r -> r.number() == c.number() ? r.activated(c.floor()) : r)
               .toList();
-      replaceLastReign(reign.withRules(rules));
+      replaceLastPrimaryEpoch(primaryEpoch.withRules(rules));
     }
 
     void admit(NodeId node) {
@@ -663,8 +669,8 @@ public record ClusterState(
       return grant;
     }
 
-    private void replaceLastReign(Reign reign) {
-      reigns.set(reigns.size() - 1, reign);
+    private void replaceLastPrimaryEpoch(PrimaryEpoch primaryEpoch) {
+      primaryEpochs.set(primaryEpochs.size() - 1, primaryEpoch);
     }
 
     private void replaceLastRecord(OperationRecord record) {
@@ -678,7 +684,7 @@ public record ClusterState(
           systemId,
           epoch,
           operation,
-          reigns,
+          primaryEpochs,
           nodes,
           lastGrant,
           failovers,

@@ -1,10 +1,10 @@
 package dev.primacy.core.cluster;
 
 import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.wal.Position;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.id.Epoch;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

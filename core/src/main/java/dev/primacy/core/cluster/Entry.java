@@ -1,8 +1,8 @@
 package dev.primacy.core.cluster;
 
 import dev.primacy.core.id.ClusterId;
-import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.id.RecoveryGeneration;
 import java.util.List;
 
 /**
@@ -47,7 +47,7 @@ public record Entry(Change change, long atMillis) {
     }
 
     /** Records a request of an operator, after it was accepted or refused. */
-    record RecordOrder(RecordedOrder order) implements Change {}
+    record RecordRequest(RecordedRequest request) implements Change {}
 
     /** Records that every manager understands the commands up to this level. */
     record RaiseFeatureLevel(int level) implements Change {}

@@ -6,14 +6,14 @@ import java.util.Optional;
 /**
  * The replicated record of one node.
  *
- * @param enrolled the log index of its last registration; an agent whose memory is newer must
- *     register again
+ * @param registrationIndex the log index of its last registration; an agent whose memory is newer
+ *     must register again
  * @param grant its current right to count as a synchronous standby
  * @param rebuild the order to replace its data directory, until it gets a new grant
  */
 public record Node(
     NodeSettings settings,
-    long enrolled,
+    long registrationIndex,
     Optional<SyncStandbyGrant> grant,
     Optional<Rebuild> rebuild) {
 
@@ -28,18 +28,19 @@ public record Node(
   public record Rebuild(long order, RebuildReason reason, boolean voidsData) {}
 
   Node withSettings(NodeSettings next) {
-    return new Node(next, enrolled, grant, rebuild);
+    return new Node(next, registrationIndex, grant, rebuild);
   }
 
   Node withGrant(Optional<SyncStandbyGrant> next) {
-    return new Node(settings, enrolled, next, Optional.empty());
+    return new Node(settings, registrationIndex, next, Optional.empty());
   }
 
-  Node withoutRights() {
-    return new Node(settings, enrolled, Optional.empty(), rebuild.filter(Rebuild::voidsData));
+  Node withoutGrant() {
+    return new Node(
+        settings, registrationIndex, Optional.empty(), rebuild.filter(Rebuild::voidsData));
   }
 
   Node withRebuild(Rebuild next) {
-    return new Node(settings, enrolled, Optional.empty(), Optional.of(next));
+    return new Node(settings, registrationIndex, Optional.empty(), Optional.of(next));
   }
 }

@@ -1,7 +1,7 @@
 package dev.primacy.core.cluster;
 
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.id.NodeId;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;

@@ -94,7 +94,7 @@ public record Policy(
      * How long an agent may send nothing before others are asked about its node. This is shorter
      * than {@code silent}, so that their answers are there in time.
      */
-    public Duration doubtful() {
+    public Duration suspectAfter() {
       return Duration.ofNanos(silent.toNanos() / 2); // dividedBy() is slow: it uses BigDecimal
     }
 

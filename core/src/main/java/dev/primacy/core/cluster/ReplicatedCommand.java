@@ -1,16 +1,16 @@
 package dev.primacy.core.cluster;
 
-import dev.primacy.core.operation.Switchover;
-import dev.primacy.core.operation.OperationProblem;
-import dev.primacy.core.operation.ForcedFailover;
-import dev.primacy.core.operation.PhaseTime;
-import dev.primacy.core.durability.LoggedDurabilityRule;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.ForcedFailover;
+import dev.primacy.core.operation.OperationProblem;
+import dev.primacy.core.operation.PhaseTime;
+import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.wal.Lineage;
 import java.util.List;
 import java.util.Optional;
 
@@ -45,7 +45,7 @@ public sealed interface ReplicatedCommand {
   record Bootstrapped(long systemId) implements ReplicatedCommand {}
 
   /** Announces a switchover. */
-  record PrepareSwitchover(Switchover order) implements ReplicatedCommand {}
+  record PrepareSwitchover(Switchover request) implements ReplicatedCommand {}
 
   /** Cancels an announced switchover before it has changed anything. */
   record CancelSwitchover(OperationProblem problem) implements ReplicatedCommand {}
@@ -75,7 +75,8 @@ public sealed interface ReplicatedCommand {
    * Begins the epoch of a forced failover, in which the operator's statements replace missing
    * evidence.
    */
-  record BeginForcedFailover(ForcedFailover order, EpochCause cause) implements ReplicatedCommand {}
+  record BeginForcedFailover(ForcedFailover request, EpochCause cause)
+      implements ReplicatedCommand {}
 
   /** Records the choice of the next primary, with the evidence that it is safe. */
   record Choose(Epoch epoch, PrimaryChoice choice) implements ReplicatedCommand {}

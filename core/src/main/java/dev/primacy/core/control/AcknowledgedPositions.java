@@ -2,11 +2,11 @@ package dev.primacy.core.control;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.durability.LoggedDurabilityRule;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Position;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -22,17 +22,17 @@ final class AcknowledgedPositions {
 
   private final SortedMap<SyncStandbyGrant, Position> furthest = new TreeMap<>();
 
-  void see(ClusterState state, AgentReport report) {
-    for (Reign reign : state.reigns()) {
-      if (reign.primary().equals(report.node())
+  void update(ClusterState state, AgentReport report) {
+    for (PrimaryEpoch primaryEpoch : state.primaryEpochs()) {
+      if (primaryEpoch.primary().equals(report.node())
           && report.server() instanceof ObservedServer.Primary primary
-          && primary.lineage().current().equals(reign.timeline())) {
-        reign.rules().forEach(rule -> see(rule, primary));
+          && primary.lineage().current().equals(primaryEpoch.timeline())) {
+        primaryEpoch.rules().forEach(rule -> update(rule, primary));
       }
     }
   }
 
-  private void see(LoggedDurabilityRule rule, ObservedServer.Primary primary) {
+  private void update(LoggedDurabilityRule rule, ObservedServer.Primary primary) {
     for (SyncStandbyGrant a : rule.rule().syncStandbys()) {
       primary
           .walsenders(a.applicationName())
@@ -43,12 +43,12 @@ final class AcknowledgedPositions {
   }
 
   /** Forgets the grants that no durability rule names any more. */
-  void keepThoseOf(ClusterState state) {
+  void retainGrantsOf(ClusterState state) {
     furthest
         .keySet()
         .removeIf(a ->
-            state.reigns().stream()
-                .flatMap(reign -> reign.rules().stream())
+            state.primaryEpochs().stream()
+                .flatMap(primaryEpoch -> primaryEpoch.rules().stream())
                 .noneMatch(rule -> rule.rule().syncStandbys().contains(a)));
   }
 

@@ -2,11 +2,9 @@ package dev.primacy.core.control;
 
 import static dev.primacy.core.safeguard.Safeguard.LEASE_NEEDS_PROVEN_LEADER;
 
+import dev.primacy.core.candidate.UnfollowedPrimary;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.PhaseTime;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.control.ControllerInput.Asked;
 import dev.primacy.core.control.ControllerInput.Committed;
 import dev.primacy.core.control.ControllerInput.Connection;
@@ -25,20 +23,22 @@ import dev.primacy.core.control.ControllerOutput.ProbeNow;
 import dev.primacy.core.control.ControllerOutput.Propose;
 import dev.primacy.core.control.ControllerOutput.Send;
 import dev.primacy.core.control.ControllerOutput.Waiting;
-import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.decision.Decision;
 import dev.primacy.core.decision.DecisionMaker;
-import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.decision.NodeGoals;
-import dev.primacy.core.candidate.UnfollowedPrimary;
-import dev.primacy.core.order.Goal;
-import dev.primacy.core.order.Order;
-import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.observation.VerdictWithEvidence;
+import dev.primacy.core.operation.PhaseTime;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.Order;
+import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.NoActionReason;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,13 +62,13 @@ public final class Controller {
   // time.
   private static final int PROBES_PER_GRACE = 4;
 
-  private final ManagerObservations watch;
+  private final ManagerObservations observations;
 
   private ClusterState state;
   private OptionalLong term = OptionalLong.empty();
   private boolean proposing;
   private Optional<NoActionReason> waiting = Optional.empty();
-  private Optional<Verdict> judged = Optional.empty();
+  private Optional<Verdict> lastVerdict = Optional.empty();
   private Optional<MonoTime> probedAt = Optional.empty();
   private Optional<MonoTime> connectionsAskedAt = Optional.empty();
 
@@ -93,7 +93,7 @@ public final class Controller {
       SortedMap<NodeId, NodeHighWaterMark> remembered,
       Safeguards safeguards) {
     this.state = state;
-    this.watch = new ManagerObservations(managers, remembered, safeguards);
+    this.observations = new ManagerObservations(managers, remembered, safeguards);
     this.safeguards = safeguards;
     this.leases = new Leases(safeguards);
   }
@@ -105,19 +105,19 @@ public final class Controller {
   /** Handles one input and returns the actions that follow from it. */
   public List<ControllerOutput> on(ControllerInput input, MonoTime now) {
     switch (input) {
-      case Reported(var report) -> watch.reported(report, state, now);
-      case Connection(var node, var stands, var duplicate) -> connection(node, stands, duplicate);
-      case Probed(var node, var probe) -> watch.probed(node, probe);
+      case Reported(var report) -> observations.reported(report, state, now);
+      case Connection(var node, var open, var duplicate) -> connection(node, open, duplicate);
+      case Probed(var node, var probe) -> observations.probed(node, probe);
       case Asked(var node, var standby, var answer) ->
-          watch.asked(node, standby, new ProbeResult.Asked(answer, now));
+          observations.asked(node, standby, new ProbeResult.Asked(answer, now));
       case Committed(var committed) -> moveTo(committed, now);
       case LeadershipGained(var newTerm) -> lead(OptionalLong.of(newTerm), now);
       case LeadershipLost _ -> lead(OptionalLong.empty(), now);
       case Proven(var of) -> proof.proven(of);
       case Unproven(var of) -> proof.unproven(of);
       case ProposalEnded _ -> proposing = false;
-      case ManagersCounted(int managers) -> watch.managers(managers);
-      case ControllerInput.PoolersChanged(var pause) -> watch.poolers(pause);
+      case ManagersCounted(int managers) -> observations.managers(managers);
+      case ControllerInput.PoolersChanged(var pause) -> observations.poolers(pause);
       case Tick _ -> {}
     }
     return next(now);
@@ -133,16 +133,16 @@ public final class Controller {
 
   /** Returns everything that a decision depends on now. Status and explanations use it, too. */
   public ClusterView view(MonoTime now) {
-    return watch.view(state, leases.ends(state), now);
+    return observations.view(state, leases.ends(state), now);
   }
 
-  private void connection(NodeId node, boolean stands, boolean duplicate) {
-    watch.connection(node, stands, duplicate);
+  private void connection(NodeId node, boolean open, boolean duplicate) {
+    observations.connection(node, open, duplicate);
     sent.remove(node);
   }
 
   private void moveTo(ClusterState committed, MonoTime now) {
-    watch.moved(state, committed, now);
+    observations.stateChanged(state, committed, now);
     state = committed;
   }
 
@@ -158,11 +158,11 @@ public final class Controller {
   private List<ControllerOutput> next(MonoTime now) {
     List<ControllerOutput> outputs = new ArrayList<>();
     ClusterView view = view(now);
-    watch.suspect(view.judgement(), now);
-    sayVerdict(view, outputs);
+    observations.suspect(view.judgement(), now);
+    reportVerdict(view, outputs);
     if (term.isPresent()) {
       proof
-          .next(watch.heard(), Leases.holder(state), Leases.renewal(state.policy()))
+          .next(observations.heard(), Leases.holder(state), Leases.renewal(state.policy()))
           .ifPresent(outputs::add);
       askForConnections(view, now, outputs);
       decide(view, term.getAsLong(), outputs);
@@ -174,11 +174,12 @@ public final class Controller {
     return outputs;
   }
 
-  private void sayVerdict(ClusterView view, List<ControllerOutput> outputs) {
+  private void reportVerdict(ClusterView view, List<ControllerOutput> outputs) {
     VerdictWithEvidence judgement = view.judgement();
-    if (judged.filter(judgement.verdict()::equals).isEmpty() && !state.reigns().isEmpty()) {
-      judged = Optional.of(judgement.verdict());
-      outputs.add(new Judged(state.reigns().getLast().primary(), judgement));
+    if (lastVerdict.filter(judgement.verdict()::equals).isEmpty()
+        && !state.primaryEpochs().isEmpty()) {
+      lastVerdict = Optional.of(judgement.verdict());
+      outputs.add(new Judged(state.primaryEpochs().getLast().primary(), judgement));
     }
   }
 
@@ -188,13 +189,15 @@ public final class Controller {
    * reach a node that no manager reaches.
    */
   private void probeOnSuspicion(ClusterView view, MonoTime now, List<ControllerOutput> outputs) {
-    Optional<NodeId> inCharge = suspect();
-    if (inCharge.isPresent() && !view.judgement().isUnsuspicious() && !hasLooked(view, now)) {
+    Optional<NodeId> suspected = suspect();
+    if (suspected.isPresent()
+        && !view.judgement().isUnsuspicious()
+        && !hasProbedRecently(view, now)) {
       probedAt = Optional.of(now);
-      outputs.add(new ProbeNow(inCharge.get()));
+      outputs.add(new ProbeNow(suspected.get()));
       view.state().nodes().ids().stream()
-          .filter(id -> !id.equals(inCharge.get()) && view.report(id).isPresent())
-          .forEach(id -> outputs.add(new Ask(id, inCharge.get())));
+          .filter(id -> !id.equals(suspected.get()) && view.report(id).isPresent())
+          .forEach(id -> outputs.add(new Ask(id, suspected.get())));
     }
   }
 
@@ -224,10 +227,10 @@ public final class Controller {
    * probing starts after all. A leader that does not hear that agent needs the other managers'
    * results.
    */
-  private boolean hasLooked(ClusterView view, MonoTime now) {
+  private boolean hasProbedRecently(ClusterView view, MonoTime now) {
     Optional<MonoTime> byItsAgent =
         view.judgement().isExitReported() && state.primary().isPresent()
-            ? watch.suspectedSince()
+            ? observations.suspectedSince()
             : Optional.empty();
     Duration renewal = Duration.ofNanos(view.times().grace().toNanos() / PROBES_PER_GRACE);
     Duration pause = renewal.compareTo(BETWEEN_PROBES) < 0 ? renewal : BETWEEN_PROBES;
@@ -254,7 +257,7 @@ public final class Controller {
         proposing = true;
         waiting = Optional.empty();
         if (command instanceof ReplicatedCommand.Choose) {
-          watch.mark(PhaseTime.Phase.CANDIDATES_READY, view.now());
+          observations.mark(PhaseTime.Phase.CANDIDATES_READY, view.now());
         }
         outputs.add(new Propose(raftTerm, state.revision(), command));
       }
@@ -271,7 +274,7 @@ public final class Controller {
   /** An agent promotes only if a proven order from before CHOOSE shows that it ran already. */
   private boolean awaitsProof(ReplicatedCommand command) {
     return command instanceof ReplicatedCommand.Choose choose
-        && !proof.coversAgent(choose.choice().candidate(), watch.heard());
+        && !proof.coversAgent(choose.choice().candidate(), observations.heard());
   }
 
   // A command that the log would refuse is not proposed: it would be proposed again forever.
@@ -282,7 +285,7 @@ public final class Controller {
   private void order(ClusterView view, long raftTerm, List<ControllerOutput> outputs) {
     OrderStamp stamp =
         new OrderStamp(state.generation(), state.epoch(), raftTerm, state.revision());
-    for (NodeId node : view.sights().keySet()) {
+    for (NodeId node : view.observationsByNode().keySet()) {
       NodeGoals.of(view, node)
           .map(goal -> order(stamp, node, goal, view.now()))
           .filter(order -> isDue(node, order))
@@ -300,16 +303,17 @@ public final class Controller {
     Optional<ReportsToConfirmedLeader.Heard> asking =
         safeguards.isOn(LEASE_NEEDS_PROVEN_LEADER)
             ? known
-            : Optional.ofNullable(watch.heard().get(node));
+            : Optional.ofNullable(observations.heard().get(node));
     return new Order(
         stamp,
         goal,
-        known.map(ReportsToConfirmedLeader.Heard::life),
+        known.map(ReportsToConfirmedLeader.Heard::incarnation),
         leases.grant(state, node, asking, now));
   }
 
   private boolean isDue(NodeId node, Order order) {
-    boolean unheeded = watch.wantsRepeat(node, order); // always call it: it handles a report once
-    return unheeded || !order.equals(sent.get(node));
+    boolean notAccepted =
+        observations.wantsRepeat(node, order); // always call it: it handles a report once
+    return notAccepted || !order.equals(sent.get(node));
   }
 }

@@ -2,9 +2,9 @@ package dev.primacy.core.control;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.view.PoolerPause;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.observation.ProbeResult;
+import dev.primacy.core.view.PoolerPause;
 
 /** An event that a cluster's controller must handle. */
 public sealed interface ControllerInput {
@@ -17,7 +17,7 @@ public sealed interface ControllerInput {
    *
    * @param duplicate whether two different agents hold a stream for this node
    */
-  record Connection(NodeId node, boolean stands, boolean duplicate) implements ControllerInput {}
+  record Connection(NodeId node, boolean open, boolean duplicate) implements ControllerInput {}
 
   /** This manager or another one tried to connect to a node. */
   record Probed(NodeId node, ProbeResult probe) implements ControllerInput {}

@@ -1,11 +1,11 @@
 package dev.primacy.core.control;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.view.NoActionReason;
-import dev.primacy.core.order.Order;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.VerdictWithEvidence;
+import dev.primacy.core.order.Order;
+import dev.primacy.core.view.NoActionReason;
 
 /** An action that a cluster's controller asks for. */
 public sealed interface ControllerOutput {

@@ -1,11 +1,11 @@
 package dev.primacy.core.control;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.id.Epoch;
 import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ final class LateReports {
   }
 
   private void noteGap(Duration length, Times configured, MonoTime now) {
-    if (length.compareTo(configured.doubtful()) > 0) {
+    if (length.compareTo(configured.suspectAfter()) > 0) {
       longestFirst.add(new Gap(length, now));
       longestFirst.sort(Comparator.comparing(Gap::length).reversed());
     }

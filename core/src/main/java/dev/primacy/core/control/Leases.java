@@ -3,11 +3,11 @@ package dev.primacy.core.control;
 import static dev.primacy.core.safeguard.Safeguard.NEW_LEADER_ASSUMES_LEASE;
 
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
-import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
@@ -63,17 +63,17 @@ final class Leases {
   /** Returns the node whose lease must be renewed; empty while its successor is being chosen. */
   static Optional<NodeId> holder(ClusterState state) {
     // A clean stop may take longer than a lease lasts.
-    Optional<NodeId> inCharge =
-        state.operation() instanceof StoppingPrimary move
-            ? Optional.of(move.order().from())
+    Optional<NodeId> primary =
+        state.operation() instanceof StoppingPrimary switchover
+            ? Optional.of(switchover.request().from())
             : state.primary();
-    return inCharge.filter(state::isLeased);
+    return primary.filter(state::isLeased);
   }
 
   /** Returns the old primary whose lease must expire before another node is chosen. */
   static Optional<NodeId> awaited(ClusterState state) {
     return state.operation() instanceof ChoosingPrimary
-        ? Optional.of(state.reigns().getLast().primary()).filter(state::isLeased)
+        ? Optional.of(state.primaryEpochs().getLast().primary()).filter(state::isLeased)
         : Optional.empty();
   }
 
@@ -87,7 +87,8 @@ final class Leases {
     if (holder(state).filter(node::equals).isEmpty() || heard.isEmpty() || terms.isEmpty()) {
       return Optional.empty();
     }
-    Lease lease = new Lease(heard.get().life().agent(), heard.get().asked(), terms.get().length());
+    Lease lease =
+        new Lease(heard.get().incarnation().agent(), heard.get().asked(), terms.get().length());
     if (!lease.equals(granted.put(node, lease))) {
       answered.put(node, now);
     }
@@ -108,11 +109,12 @@ final class Leases {
     Optional<Policy.Lease> terms = state.policy().lease();
     if (terms.isPresent() && leadsSince.isPresent()) {
       Duration lasts = terms.get().length().plus(terms.get().margin());
-      for (Reign reign : state.reigns()) {
-        MonoTime last = answered.getOrDefault(reign.primary(), leadsSince.get());
+      for (PrimaryEpoch primaryEpoch : state.primaryEpochs()) {
+        MonoTime last = answered.getOrDefault(primaryEpoch.primary(), leadsSince.get());
         boolean waits =
-            safeguards.isOn(NEW_LEADER_ASSUMES_LEASE) || answered.containsKey(reign.primary());
-        ends.put(reign.primary(), waits ? last.plus(lasts) : leadsSince.get());
+            safeguards.isOn(NEW_LEADER_ASSUMES_LEASE)
+                || answered.containsKey(primaryEpoch.primary());
+        ends.put(primaryEpoch.primary(), waits ? last.plus(lasts) : leadsSince.get());
       }
     }
     return ends;

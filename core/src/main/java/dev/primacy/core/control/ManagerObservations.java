@@ -3,9 +3,21 @@ package dev.primacy.core.control;
 import static dev.primacy.core.safeguard.Safeguard.DETECT_RESTORED_HOST;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.Nodes;
+import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.observation.FailureDetector;
+import dev.primacy.core.observation.NodeHighWaterMark;
+import dev.primacy.core.observation.NodeObservations;
+import dev.primacy.core.observation.PrimaryAppointment;
+import dev.primacy.core.observation.ProbeResult;
+import dev.primacy.core.observation.VerdictWithEvidence;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Operation.Bootstrapping;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
@@ -15,24 +27,12 @@ import dev.primacy.core.operation.Operation.Promoting;
 import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.operation.PhaseTime;
-import dev.primacy.core.cluster.Policy.Times;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.durability.SyncStandbyGrant;
-import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.order.Order;
+import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.PoolerPause;
 import dev.primacy.core.view.UnacknowledgedWal;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.order.Order;
-import dev.primacy.core.observation.FailureDetector;
-import dev.primacy.core.observation.NodeHighWaterMark;
-import dev.primacy.core.observation.NodeObservations;
-import dev.primacy.core.observation.PrimaryAppointment;
-import dev.primacy.core.observation.ProbeResult;
-import dev.primacy.core.observation.VerdictWithEvidence;
-import dev.primacy.core.safeguard.Safeguards;
-import dev.primacy.core.time.MonoTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -50,13 +50,13 @@ import java.util.TreeMap;
 final class ManagerObservations {
 
   private final Safeguards safeguards;
-  private final SortedMap<NodeId, NodeObservations> sights = new TreeMap<>();
+  private final SortedMap<NodeId, NodeObservations> observationsByNode = new TreeMap<>();
   private final SortedMap<SyncStandbyGrant, MonoTime> missingSince = new TreeMap<>();
   // The last report of each node, until it is compared with the newest order. A node that has not
   // accepted that order gets it again.
-  private final SortedMap<NodeId, AgentReport> unheeded = new TreeMap<>();
+  private final SortedMap<NodeId, AgentReport> uncheckedReports = new TreeMap<>();
 
-  private final AcknowledgedPositions claims = new AcknowledgedPositions();
+  private final AcknowledgedPositions acknowledged = new AcknowledgedPositions();
 
   private final LateReports lateReports = new LateReports();
   private int managers;
@@ -71,7 +71,8 @@ final class ManagerObservations {
 
   ManagerObservations(
       int managers, SortedMap<NodeId, NodeHighWaterMark> remembered, Safeguards safeguards) {
-    remembered.forEach((node, most) -> sights.put(node, NodeObservations.remembering(most)));
+    remembered.forEach((node, highWaterMark) ->
+        observationsByNode.put(node, NodeObservations.remembering(highWaterMark)));
     this.managers = managers;
     this.safeguards = safeguards;
   }
@@ -90,46 +91,51 @@ final class ManagerObservations {
    * to hold all that it acknowledged, and only the managers can know better.
    */
   void reported(AgentReport report, ClusterState state, MonoTime now) {
-    NodeObservations sight = sights.getOrDefault(report.node(), NodeObservations.NOTHING);
+    NodeObservations observations =
+        observationsByNode.getOrDefault(report.node(), NodeObservations.NOTHING);
     if (state.primary().filter(report.node()::equals).isPresent()) {
       lateReports.see(report, state, now);
     }
     if (report.hasJustEnrolled(state)) {
-      sight = sight.beforeEnrolment(report);
+      observations = observations.beforeEnrolment(report);
     }
-    sights.put(
+    observationsByNode.put(
         report.node(),
-        (safeguards.isOn(DETECT_RESTORED_HOST) ? sight : sight.forgetful()).reporting(report, now));
-    unheeded.put(report.node(), report);
+        (safeguards.isOn(DETECT_RESTORED_HOST) ? observations : observations.withoutHighWaterMark())
+            .reporting(report, now));
+    uncheckedReports.put(report.node(), report);
     state
-        .reign()
+        .primaryEpoch()
         .filter(r -> r.primary().equals(report.node()))
         .ifPresent(r -> seePrimary(r, report, state.nodes(), now));
-    claims.see(state, report);
+    acknowledged.update(state, report);
     // Also after BEGIN: a primary that is suspected wrongly continues to write.
-    if (!state.reigns().isEmpty()) {
+    if (!state.primaryEpochs().isEmpty()) {
       sample =
           PrimaryWalSample.after(
-              sample, state.reigns().getLast(), report, state.policy().times(), now);
+              sample, state.primaryEpochs().getLast(), report, state.policy().times(), now);
     }
   }
 
-  void connection(NodeId node, boolean stands, boolean duplicate) {
-    NodeObservations sight = sights.getOrDefault(node, NodeObservations.NOTHING);
-    sights.put(node, sight.withConnection(stands, duplicate));
+  void connection(NodeId node, boolean open, boolean duplicate) {
+    NodeObservations observations = observationsByNode.getOrDefault(node, NodeObservations.NOTHING);
+    observationsByNode.put(node, observations.withConnection(open, duplicate));
   }
 
   void probed(NodeId node, ProbeResult probe) {
-    sights.put(node, sights.getOrDefault(node, NodeObservations.NOTHING).probed(probe));
+    observationsByNode.put(
+        node, observationsByNode.getOrDefault(node, NodeObservations.NOTHING).probed(probe));
   }
 
   void asked(NodeId node, NodeId standby, ProbeResult.Asked answer) {
-    sights.put(node, sights.getOrDefault(node, NodeObservations.NOTHING).askedBy(standby, answer));
+    observationsByNode.put(
+        node,
+        observationsByNode.getOrDefault(node, NodeObservations.NOTHING).askedBy(standby, answer));
   }
 
   /** Takes a new state from the log. Observations for one operation do not count for the next. */
-  void moved(ClusterState from, ClusterState to, MonoTime now) {
-    claims.keepThoseOf(to);
+  void stateChanged(ClusterState from, ClusterState to, MonoTime now) {
+    acknowledged.retainGrantsOf(to);
     if (!from.operation().equals(to.operation())) {
       operationSince = Optional.of(now);
       missingSince.clear();
@@ -170,8 +176,8 @@ final class ManagerObservations {
 
   SortedMap<NodeId, ReportsToConfirmedLeader.Heard> heard() {
     SortedMap<NodeId, ReportsToConfirmedLeader.Heard> all = new TreeMap<>();
-    sights.forEach((node, sight) ->
-        sight
+    observationsByNode.forEach((node, observations) ->
+        observations
             .report()
             .ifPresent(h -> all.put(node, ReportsToConfirmedLeader.Heard.of(h.report()))));
     return all;
@@ -182,7 +188,7 @@ final class ManagerObservations {
    * accepted an earlier one with the same stamp, which arrived later.
    */
   boolean wantsRepeat(NodeId node, Order order) {
-    AgentReport report = unheeded.remove(node);
+    AgentReport report = uncheckedReports.remove(node);
     return report != null
         && (!report.memory().accepted().equals(order.stamp())
             || !report.memory().goal().getClass().equals(order.goal().getClass()));
@@ -199,7 +205,7 @@ final class ManagerObservations {
     return new ClusterView(
         state,
         times(state),
-        sights,
+        observationsByNode,
         judge(state, now),
         suspectedSince,
         now,
@@ -211,7 +217,7 @@ final class ManagerObservations {
         last.map(s -> s.unseenBytes(leaseEnds, state.policy().times(), now))
             .orElseGet(OptionalLong::empty),
         leaseEnds,
-        claims.furthest(),
+        acknowledged.furthest(),
         marks.list(),
         poolers,
         safeguards);
@@ -222,14 +228,14 @@ final class ManagerObservations {
   }
 
   private VerdictWithEvidence judge(ClusterState state, MonoTime now) {
-    if (state.reigns().isEmpty()) {
+    if (state.primaryEpochs().isEmpty()) {
       return VerdictWithEvidence.UNKNOWN;
     }
-    if (isReplacedByOrder(state.operation())) {
+    if (isReplacedOnRequest(state.operation())) {
       return VerdictWithEvidence.REPLACED_BY_ORDER;
     }
-    Reign last = state.reigns().getLast();
-    return new FailureDetector(sights, managers, times(state), now, safeguards)
+    PrimaryEpoch last = state.primaryEpochs().getLast();
+    return new FailureDetector(observationsByNode, managers, times(state), now, safeguards)
         .judge(
             last.primary(),
             last.grant(),
@@ -243,17 +249,21 @@ final class ManagerObservations {
    * Whether the confirmed primary's last report may be older than its promotion. Reports wait in a
    * connection that is cut, while other managers go on.
    */
-  private boolean mayReportLate(ClusterState state, Reign reign) {
-    NodeObservations sight = sights.getOrDefault(reign.primary(), NodeObservations.NOTHING);
+  private boolean mayReportLate(ClusterState state, PrimaryEpoch primaryEpoch) {
+    NodeObservations observations =
+        observationsByNode.getOrDefault(primaryEpoch.primary(), NodeObservations.NOTHING);
     return (state.operation() instanceof Steady || state.operation() instanceof PreparingSwitchover)
-        && sight.furthest().filter(end -> end.timeline().equals(reign.timeline())).isEmpty()
-        && sight
+        && observations
+            .furthest()
+            .filter(end -> end.timeline().equals(primaryEpoch.timeline()))
+            .isEmpty()
+        && observations
             .report()
             .filter(h -> !h.report().obeys(state.epoch(), state.revision()))
             .isPresent();
   }
 
-  private static boolean isReplacedByOrder(Operation operation) {
+  private static boolean isReplacedOnRequest(Operation operation) {
     return switch (operation) {
       case StoppingPrimary _ -> true;
       case ChoosingPrimary begun -> begun.cause().verdict() == Verdict.REPLACED_BY_ORDER;
@@ -261,24 +271,25 @@ final class ManagerObservations {
     };
   }
 
-  private void seePrimary(Reign reign, AgentReport report, Nodes nodes, MonoTime now) {
+  private void seePrimary(
+      PrimaryEpoch primaryEpoch, AgentReport report, Nodes nodes, MonoTime now) {
     if (!(report.server() instanceof ObservedServer.Primary primary)
-        || !primary.lineage().current().equals(reign.timeline())) {
+        || !primary.lineage().current().equals(primaryEpoch.timeline())) {
       return;
     }
-    unacknowledged = UnacknowledgedWal.after(unacknowledged, reign, primary, now);
+    unacknowledged = UnacknowledgedWal.after(unacknowledged, primaryEpoch, primary, now);
     marks = marks.mark(PhaseTime.Phase.PROMOTED, now);
-    if (!primary.marker().isBefore(reign.epoch())) {
+    if (!primary.marker().isBefore(primaryEpoch.epoch())) {
       marks = marks.mark(PhaseTime.Phase.FIRST_COMMIT, now);
     }
-    for (SyncStandbyGrant a : reign.newestRule().rule().syncStandbys()) {
+    for (SyncStandbyGrant a : primaryEpoch.newestRule().rule().syncStandbys()) {
       if (primary.walsender(a.applicationName()).isPresent()) {
         missingSince.remove(a);
       } else {
         missingSince.putIfAbsent(a, now);
       }
     }
-    DurabilityRule rule = reign.newestRule().rule();
+    DurabilityRule rule = primaryEpoch.newestRule().rule();
     long present =
         rule.syncStandbys().stream()
             .filter(a -> nodes.grantOf(a.node()).filter(a::equals).isPresent())

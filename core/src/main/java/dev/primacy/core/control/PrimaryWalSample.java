@@ -1,15 +1,15 @@
 package dev.primacy.core.control;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.Policy.Times;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -21,10 +21,10 @@ import java.util.SortedMap;
  * may have written more.
  *
  * @param agent the agent process that reported it
- * @param clocks the manager's clock minus that agent's, as of the report that was the least time
- *     under way. So a report that arrives late is not taken for a recent one
+ * @param clockOffset the manager's clock minus that agent's, as of the report that was the least
+ *     time under way. So a report that arrives late is not taken for a recent one
  * @param at when the agent made the report, on this manager's clock
- * @param dated whether {@code at} is known. An agent repeats its last report to a manager that
+ * @param timeKnown whether {@code at} is known. An agent repeats its last report to a manager that
  *     connects, even if the agent has been stuck since. Only a later report shows that it works
  * @param ended whether the primary was seen to have ended, soon enough after the sample
  */
@@ -34,9 +34,9 @@ record PrimaryWalSample(
     Position position,
     WriteRate rate,
     long agent,
-    long clocks,
+    long clockOffset,
     MonoTime at,
-    boolean dated,
+    boolean timeKnown,
     boolean ended) {
 
   // A paused virtual machine loses time. This part of the time makes up for it.
@@ -45,30 +45,30 @@ record PrimaryWalSample(
   /** Returns the newest sample after a report; empty if the WAL end can no longer be known. */
   static Optional<PrimaryWalSample> after(
       Optional<PrimaryWalSample> before,
-      Reign reign,
+      PrimaryEpoch primaryEpoch,
       AgentReport report,
       Times times,
       MonoTime now) {
-    if (!report.node().equals(reign.primary())) {
+    if (!report.node().equals(primaryEpoch.primary())) {
       return before;
     }
     return switch (report.server()) {
-      case ObservedServer.Primary p when p.lineage().current().equals(reign.timeline()) ->
-          Optional.of(at(p.end(), false, before, reign, report, now));
+      case ObservedServer.Primary p when p.lineage().current().equals(primaryEpoch.timeline()) ->
+          Optional.of(at(p.end(), false, before, primaryEpoch, report, now));
       // After a clean stop, the end is exact.
       case ObservedServer.Down(_, Optional<Position> end)
-          when end.filter(e -> e.timeline().equals(reign.timeline())).isPresent() ->
+          when end.filter(e -> e.timeline().equals(primaryEpoch.timeline())).isPresent() ->
           Optional.of(
               at(
                   // Unless the host was restored from an older copy since.
                   before
-                      .filter(s -> s.epoch.equals(reign.epoch()))
+                      .filter(s -> s.epoch.equals(primaryEpoch.epoch()))
                       .map(PrimaryWalSample::position)
                       .filter(p -> p.compareTo(end.get()) > 0)
                       .orElse(end.get()),
                   true,
                   before,
-                  reign,
+                  primaryEpoch,
                   report,
                   now));
       case ObservedServer.Unresponsive _ -> before;
@@ -87,47 +87,49 @@ record PrimaryWalSample(
       Position end,
       boolean ended,
       Optional<PrimaryWalSample> before,
-      Reign reign,
+      PrimaryEpoch primaryEpoch,
       AgentReport report,
       MonoTime now) {
     long agent = report.incarnation().agent();
-    long clocks = now.nanos() - report.asked().nanos();
+    long clockOffset = now.nanos() - report.asked().nanos();
     Optional<PrimaryWalSample> ofAgent = before.filter(s -> s.agent == agent);
     long least =
         ofAgent
-            .map(s -> Math.min(s.clocks + now.since(s.at).toNanos() / DRIFT, clocks))
-            .orElse(clocks);
+            .map(s -> Math.min(s.clockOffset + now.since(s.at).toNanos() / DRIFT, clockOffset))
+            .orElse(clockOffset);
     return new PrimaryWalSample(
-        reign.epoch(),
-        reign.primary(),
+        primaryEpoch.epoch(),
+        primaryEpoch.primary(),
         end,
         before
-            .filter(s -> s.epoch.equals(reign.epoch()))
+            .filter(s -> s.epoch.equals(primaryEpoch.epoch()))
             .map(s -> s.rate.at(end.lsn(), now))
             .orElseGet(() -> WriteRate.from(end.lsn(), now)),
         agent,
         least,
         new MonoTime(report.asked().nanos() + least),
-        ofAgent.filter(s -> s.dated || s.isFollowedInTime(report, now)).isPresent(),
+        ofAgent.filter(s -> s.timeKnown || s.isFollowedInTime(report, now)).isPresent(),
         ended);
   }
 
   /** Whether the report is a later one, and did not wait in the network together with this one. */
   private boolean isFollowedInTime(AgentReport report, MonoTime now) {
-    long later = report.asked().nanos() - (at.nanos() - clocks);
+    long later = report.asked().nanos() - (at.nanos() - clockOffset);
     return later > 0 && now.since(at).toNanos() >= later / 2;
   }
 
   private boolean isRecent(Times times, MonoTime now) {
-    return dated && now.since(at).compareTo(times.silent()) <= 0;
+    return timeKnown && now.since(at).compareTo(times.silent()) <= 0;
   }
 
   private PrimaryWalSample asEnded() {
-    return new PrimaryWalSample(epoch, primary, position, rate, agent, clocks, at, dated, true);
+    return new PrimaryWalSample(
+        epoch, primary, position, rate, agent, clockOffset, at, timeKnown, true);
   }
 
   boolean isOf(ClusterState state) {
-    return !state.reigns().isEmpty() && state.reigns().getLast().epoch().equals(epoch);
+    return !state.primaryEpochs().isEmpty()
+        && state.primaryEpochs().getLast().epoch().equals(epoch);
   }
 
   /**
@@ -142,7 +144,7 @@ record PrimaryWalSample(
     if (ended) {
       return OptionalLong.of(0);
     }
-    if (end != null && dated) {
+    if (end != null && timeKnown) {
       return rate.bytesIn(end.since(at));
     }
     return isRecent(times, now) ? OptionalLong.of(0) : OptionalLong.empty();

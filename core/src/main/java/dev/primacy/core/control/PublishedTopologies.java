@@ -1,7 +1,7 @@
 package dev.primacy.core.control;
 
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterTopology;
+import dev.primacy.core.id.ClusterId;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.NavigableMap;

@@ -1,7 +1,7 @@
 package dev.primacy.core.control;
 
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.control.ControllerOutput.Prove;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.time.MonoTime;
@@ -22,14 +22,14 @@ final class ReportsToConfirmedLeader {
    *
    * @param asked when the agent sent the report, by its own clock
    */
-  record Heard(Incarnation life, MonoTime asked) {
+  record Heard(Incarnation incarnation, MonoTime asked) {
     static Heard of(AgentReport report) {
       return new Heard(report.incarnation(), report.asked());
     }
   }
 
   // A commit that hangs must not stop a lease from being renewed, so several may be open at once.
-  private static final int MOST_UNDER_WAY = 5;
+  private static final int MAX_IN_FLIGHT = 5;
 
   // By ticket: what had been reported when each open confirmation was submitted.
   private final SortedMap<Long, SortedMap<NodeId, Heard>> submitted = new TreeMap<>();
@@ -53,7 +53,7 @@ final class ReportsToConfirmedLeader {
         submitted.isEmpty()
             ? heard.entrySet().stream().anyMatch(e -> isNew(e.getKey(), e.getValue()))
                 || leased.filter(node -> isOlder(proven, heard, node, renewal)).isPresent()
-            : submitted.size() < MOST_UNDER_WAY
+            : submitted.size() < MAX_IN_FLIGHT
                 && leased
                     .filter(node -> isOlder(newestSubmitted(), heard, node, renewal))
                     .isPresent();
@@ -77,12 +77,12 @@ final class ReportsToConfirmedLeader {
     Heard now = heard.get(node);
     return now != null
         && (last == null
-            || !last.life().equals(now.life())
+            || !last.incarnation().equals(now.incarnation())
             || now.asked().since(last.asked()).compareTo(renewal) >= 0);
   }
 
   private boolean isNew(NodeId node, Heard heard) {
-    return of(node).filter(p -> p.life().equals(heard.life())).isEmpty();
+    return of(node).filter(p -> p.incarnation().equals(heard.incarnation())).isEmpty();
   }
 
   /** Marks a confirmation as successful, and with it all that were submitted earlier. */
@@ -107,6 +107,6 @@ final class ReportsToConfirmedLeader {
   boolean coversAgent(NodeId node, SortedMap<NodeId, Heard> heard) {
     Heard last = heard.get(node);
     return last != null
-        && of(node).filter(p -> p.life().agent() == last.life().agent()).isPresent();
+        && of(node).filter(p -> p.incarnation().agent() == last.incarnation().agent()).isPresent();
   }
 }

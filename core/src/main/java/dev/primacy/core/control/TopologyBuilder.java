@@ -4,16 +4,16 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.ClusterTopology.Member;
 import dev.primacy.core.cluster.ClusterTopology.Phase;
-import dev.primacy.core.id.Epoch;
 import dev.primacy.core.cluster.Node;
+import dev.primacy.core.decision.DisplayedNode;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Steady;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.view.ClusterView;
-import dev.primacy.core.decision.DisplayedNode;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Position;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -31,25 +31,25 @@ public final class TopologyBuilder {
 
   public static ClusterTopology of(ClusterView view) {
     ClusterState state = view.state();
-    Optional<Reign> confirmed = state.confirmed();
+    Optional<PrimaryEpoch> confirmed = state.confirmed();
     List<Member> members = new ArrayList<>();
     state.nodes().forEach(e -> members.add(member(view, confirmed, e.getKey(), e.getValue())));
     return new ClusterTopology(
         state.id(),
-        confirmed.map(Reign::epoch).orElse(Epoch.NONE),
+        confirmed.map(PrimaryEpoch::epoch).orElse(Epoch.NONE),
         state.epoch(),
         state.revision(),
         Phase.of(state.operation()),
-        confirmed.map(reign -> primary(state, reign)),
+        confirmed.map(primaryEpoch -> primary(state, primaryEpoch)),
         members);
   }
 
-  private static ClusterTopology.Primary primary(ClusterState state, Reign reign) {
+  private static ClusterTopology.Primary primary(ClusterState state, PrimaryEpoch primaryEpoch) {
     String address =
-        state.nodes().find(reign.primary()).map(n -> n.settings().address()).orElse("");
-    List<Position> ends = reign.lineage().branches();
+        state.nodes().find(primaryEpoch.primary()).map(n -> n.settings().address()).orElse("");
+    List<Position> ends = primaryEpoch.lineage().branches();
     return new ClusterTopology.Primary(
-        reign.primary(),
+        primaryEpoch.primary(),
         address,
         isCertain(state),
         ends.subList(Math.max(0, ends.size() - TIMELINE_ENDS), ends.size()));
@@ -60,13 +60,17 @@ public final class TopologyBuilder {
     return state.operation() instanceof Steady || state.operation() instanceof PreparingSwitchover;
   }
 
-  private static Member member(ClusterView view, Optional<Reign> confirmed, NodeId id, Node node) {
+  private static Member member(
+      ClusterView view, Optional<PrimaryEpoch> confirmed, NodeId id, Node node) {
     DisplayedNode shown = DisplayedNode.of(view, id);
-    boolean inCharge = confirmed.filter(reign -> reign.primary().equals(id)).isPresent();
+    boolean isPrimary =
+        confirmed.filter(primaryEpoch -> primaryEpoch.primary().equals(id)).isPresent();
     boolean readable =
-        inCharge
+        isPrimary
             ? isCertain(view.state())
-            : confirmed.filter(reign -> mayServeReads(view, reign, id, node, shown)).isPresent();
+            : confirmed
+                .filter(primaryEpoch -> mayServeReads(view, primaryEpoch, id, node, shown))
+                .isPresent();
     return new Member(
         id,
         node.settings().address(),
@@ -84,7 +88,7 @@ public final class TopologyBuilder {
    * they have, so that reads continue.
    */
   private static boolean mayServeReads(
-      ClusterView view, Reign confirmed, NodeId id, Node node, DisplayedNode shown) {
+      ClusterView view, PrimaryEpoch confirmed, NodeId id, Node node, DisplayedNode shown) {
     return node.settings().reads()
         && node.rebuild().isEmpty()
         && view.report(id)

@@ -1,9 +1,9 @@
 package dev.primacy.core.control;
 
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.ClusterTopology.Point;
 import dev.primacy.core.control.PublishedTopologies.VersionedTopology;
+import dev.primacy.core.id.ClusterId;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

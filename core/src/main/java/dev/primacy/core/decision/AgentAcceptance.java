@@ -24,7 +24,7 @@ public enum AgentAcceptance {
    *     state file
    */
   public static AgentAcceptance of(ClusterState state, AgentReport report, boolean claimed) {
-    if (report.memory().born()) {
+    if (report.memory().enrolled()) {
       return OPEN;
     }
     if (claimed) {

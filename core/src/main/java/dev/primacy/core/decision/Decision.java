@@ -1,7 +1,7 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.view.NoActionReason;
 
 /** What the leader does next: commit a command to the log, or wait for a stated reason. */
 public sealed interface Decision {

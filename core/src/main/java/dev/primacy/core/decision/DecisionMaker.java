@@ -1,7 +1,7 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.view.NoActionReason;
-import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.decision.Decision.Commit;
+import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.operation.Operation.Bootstrapping;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.operation.Operation.Created;
@@ -9,8 +9,8 @@ import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Promoting;
 import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
-import dev.primacy.core.decision.Decision.Commit;
-import dev.primacy.core.decision.Decision.Hold;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.NoActionReason;
 import java.util.List;
 
 /**
@@ -41,10 +41,10 @@ public final class DecisionMaker {
     return others.stream()
         .filter(d -> d instanceof Commit)
         .findFirst()
-        .orElseGet(() -> mostTelling(first, others));
+        .orElseGet(() -> mostInformative(first, others));
   }
 
-  private static Decision mostTelling(Decision first, List<Decision> others) {
+  private static Decision mostInformative(Decision first, List<Decision> others) {
     return first.equals(new Hold(NoActionReason.PRIMARY_HEALTHY)) ? others.getFirst() : first;
   }
 }

@@ -1,17 +1,17 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ClusterTopology.Phase;
 import dev.primacy.core.cluster.ClusterTopology.Role;
-import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation;
-import dev.primacy.core.wal.Position;
 import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
 import java.util.Comparator;
 import java.util.Optional;
 
@@ -76,12 +76,12 @@ public record DisplayedNode(
   }
 
   public static DisplayedNode of(ClusterView view, NodeId id) {
-    Optional<AgentReport> report = view.sight(id).fresh(view.now(), view.times().silent());
+    Optional<AgentReport> report = view.observations(id).fresh(view.now(), view.times().silent());
     Optional<ObservedServer> server = report.map(AgentReport::server);
     State state =
         report
             .map(r -> state(view, id, r))
-            .orElse(view.sight(id).duplicate() ? State.DUPLICATE : State.SILENT);
+            .orElse(view.observations(id).duplicate() ? State.DUPLICATE : State.SILENT);
     return new DisplayedNode(
         role(view, id, state, server),
         state,
@@ -96,7 +96,8 @@ public record DisplayedNode(
    * Returns the role as far as the log confirms it. Applications learn of no other primary (I14).
    */
   public static Role confirmedRole(ClusterState state, NodeId id) {
-    if (state.reigns().stream().noneMatch(reign -> reign.primary().equals(id))) {
+    if (state.primaryEpochs().stream()
+        .noneMatch(primaryEpoch -> primaryEpoch.primary().equals(id))) {
       return Role.STANDBY;
     }
     return switch (Phase.of(state.operation())) {
@@ -121,10 +122,10 @@ public record DisplayedNode(
   }
 
   private static State state(ClusterView view, NodeId id, AgentReport report) {
-    if (view.sight(id).isRestored()) {
+    if (view.observations(id).isRestored()) {
       return State.RESTORED;
     }
-    if (!report.memory().born()) {
+    if (!report.memory().enrolled()) {
       return State.NOT_ENROLLED;
     }
     if (view.isForeign(report)) {
@@ -187,7 +188,7 @@ public record DisplayedNode(
     if (state == State.DUPLICATE) {
       return Verdict.DUPLICATE;
     }
-    if (state == State.REBUILDING || view.sight(id).report().isEmpty()) {
+    if (state == State.REBUILDING || view.observations(id).report().isEmpty()) {
       return Verdict.UNKNOWN;
     }
     return server
@@ -204,7 +205,8 @@ public record DisplayedNode(
   }
 
   private static boolean isLastChosen(ClusterView view, NodeId id) {
-    return !view.state().reigns().isEmpty() && view.state().reigns().getLast().primary().equals(id);
+    return !view.state().primaryEpochs().isEmpty()
+        && view.state().primaryEpochs().getLast().primary().equals(id);
   }
 
   private static Optional<Position> end(ObservedServer server) {

@@ -1,26 +1,26 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.view.NoActionReason;
-import dev.primacy.core.view.ClusterView;
-import dev.primacy.core.candidate.PrimaryChoiceResult;
 import static dev.primacy.core.safeguard.Safeguard.BARRIER_BEFORE_ACTIVATION;
 
+import dev.primacy.core.candidate.PrimaryChoiceResult;
+import dev.primacy.core.cluster.Node;
+import dev.primacy.core.cluster.ReplicatedCommand.ActivateRule;
+import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
+import dev.primacy.core.decision.Decision.Commit;
+import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule.Floor;
 import dev.primacy.core.durability.LoggedDurabilityRule.Stage;
-import dev.primacy.core.cluster.Node;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.cluster.ReplicatedCommand.ActivateRule;
-import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
-import dev.primacy.core.decision.Decision.Commit;
-import dev.primacy.core.decision.Decision.Hold;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.wal.Position;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -46,15 +46,16 @@ final class DurabilityRuleUpdater {
 
   // Every rule that may be in effect makes a failover harder to prove safe. A primary that fails to
   // load new rules gets no more than this many.
-  private static final int MOST_IN_QUESTION = 4;
+  private static final int MAX_RULES_IN_EFFECT = 4;
 
   private final ClusterView view;
-  private final Reign reign;
+  private final PrimaryEpoch primaryEpoch;
   private final ObservedServer.Primary primary;
 
-  private DurabilityRuleUpdater(ClusterView view, Reign reign, ObservedServer.Primary primary) {
+  private DurabilityRuleUpdater(
+      ClusterView view, PrimaryEpoch primaryEpoch, ObservedServer.Primary primary) {
     this.view = view;
-    this.reign = reign;
+    this.primaryEpoch = primaryEpoch;
     this.primary = primary;
   }
 
@@ -63,13 +64,14 @@ final class DurabilityRuleUpdater {
     if (primary.isEmpty()) {
       return new Hold(NoActionReason.PRIMARY_SUSPECTED);
     }
-    return new DurabilityRuleUpdater(view, view.state().reigns().getLast(), primary.get()).next();
+    return new DurabilityRuleUpdater(view, view.state().primaryEpochs().getLast(), primary.get())
+        .next();
   }
 
   private Decision next() {
-    LoggedDurabilityRule newest = reign.newestRule();
+    LoggedDurabilityRule newest = primaryEpoch.newestRule();
     DurabilityRule wanted = wanted(newest.rule());
-    if (!wanted.equals(newest.rule()) && mayAskMore(newest)) {
+    if (!wanted.equals(newest.rule()) && mayAddRule(newest)) {
       return new Commit(new ChangeRule(wanted));
     }
     if (newest.stage() == Stage.PENDING) {
@@ -85,8 +87,8 @@ final class DurabilityRuleUpdater {
    * Whether one more rule may be added. Even if the newest rule is loaded, commits may wait for a
    * standby that is gone. Then only another change helps.
    */
-  private boolean mayAskMore(LoggedDurabilityRule newest) {
-    return reign.rules().size() < MOST_IN_QUESTION || primary.hasLoaded(newest.number());
+  private boolean mayAddRule(LoggedDurabilityRule newest) {
+    return primaryEpoch.rules().size() < MAX_RULES_IN_EFFECT || primary.hasLoaded(newest.number());
   }
 
   /**
@@ -108,7 +110,7 @@ final class DurabilityRuleUpdater {
       return new Hold(NoActionReason.WAITING_FOR_RULE);
     }
     if (pending.rule().isAsync()) {
-      Position floor = new Position(reign.timeline(), loaded.get().barrier());
+      Position floor = new Position(primaryEpoch.timeline(), loaded.get().barrier());
       return new Commit(new ActivateRule(pending.number(), Optional.of(new Floor.At(floor))));
     }
     long reached =
@@ -135,13 +137,13 @@ final class DurabilityRuleUpdater {
       node.grant().filter(a -> !next.contains(a) && mayEnter(a)).ifPresent(next::add);
     }
     if (next.size() >= required) {
-      return DurabilityRule.any(required, oneEach(withoutClosed(next, required)));
+      return DurabilityRule.any(required, newestPerNode(withoutClosed(next, required)));
     }
     // Fewer than W standbys are better than none, also on the way back from a reduced W.
     if (next.size() >= current.required() || mayDegrade()) {
       return next.isEmpty()
           ? DurabilityRule.NONE_REQUIRED
-          : DurabilityRule.any(next.size(), oneEach(next));
+          : DurabilityRule.any(next.size(), newestPerNode(next));
     }
     // There are too few standbys for W, and commits may not continue without them. So the standbys
     // stay in the rule, because they may come back. Four kinds leave even if none remains: a
@@ -149,11 +151,11 @@ final class DurabilityRuleUpdater {
     // refuse, one whose data must be replaced first, and one that prevents this.
     boolean preventsCopy = isCopyPrevented();
     current.syncStandbys().stream()
-        .filter(a -> isCurrent(a) && !isFalse(a))
+        .filter(a -> isCurrent(a) && !acknowledgesFalsely(a))
         .filter(a -> !NodeAdmission.needsCopy(view, a.node()))
         .filter(a -> !(preventsCopy && isDead(a)))
         .forEach(next::add);
-    return DurabilityRule.any(Math.min(required, current.required()), oneEach(next));
+    return DurabilityRule.any(Math.min(required, current.required()), newestPerNode(next));
   }
 
   /**
@@ -183,7 +185,7 @@ final class DurabilityRuleUpdater {
   }
 
   /** Keeps one grant for each node: the newest. */
-  private static List<SyncStandbyGrant> oneEach(SortedSet<SyncStandbyGrant> grants) {
+  private static List<SyncStandbyGrant> newestPerNode(SortedSet<SyncStandbyGrant> grants) {
     return grants.stream()
         .filter(a ->
             grants.stream().noneMatch(b -> b.node().equals(a.node()) && b.number() > a.number()))
@@ -191,7 +193,10 @@ final class DurabilityRuleUpdater {
   }
 
   private boolean isDead(SyncStandbyGrant a) {
-    if (!isCurrent(a) || isFalse(a) || isServerDown(a.node()) || isAgentSilent(a.node())) {
+    if (!isCurrent(a)
+        || acknowledgesFalsely(a)
+        || isServerDown(a.node())
+        || isAgentSilent(a.node())) {
       return true;
     }
     MonoTime missing = view.missingSince().get(a);
@@ -217,7 +222,7 @@ final class DurabilityRuleUpdater {
    * that replays no WAL is no standby. A standby that has flushed more than the primary has another
    * history.
    */
-  private boolean isFalse(SyncStandbyGrant a) {
+  private boolean acknowledgesFalsely(SyncStandbyGrant a) {
     return primary
         .walsenders(a.applicationName())
         .anyMatch(w -> !w.isServer() || w.flushed().isAfter(primary.flushed()));
@@ -235,7 +240,7 @@ final class DurabilityRuleUpdater {
   private boolean isAgentSilent(NodeId node) {
     Duration limit = view.times().stuck();
     // A manager that has just started has not heard of every agent yet.
-    return view.sight(node).isSilentFor(view.now(), limit) && view.operationLasts(limit);
+    return view.observations(node).isSilentFor(view.now(), limit) && view.operationLasts(limit);
   }
 
   private boolean isServerDown(NodeId node) {

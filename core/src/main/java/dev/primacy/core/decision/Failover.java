@@ -1,17 +1,26 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.candidate.CandidateProof;
+import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.candidate.FailoverDelay;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.candidate.UnfollowedPrimary;
-import dev.primacy.core.candidate.CandidateProof;
-import dev.primacy.core.view.ClusterView;
-import dev.primacy.core.candidate.FailoverDelay;
-import dev.primacy.core.candidate.FailoverCandidate;
-import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Policy.Automation;
+import dev.primacy.core.cluster.ReplicatedCommand.BeginEpoch;
+import dev.primacy.core.cluster.ReplicatedCommand.Choose;
+import dev.primacy.core.cluster.ReplicatedCommand.Confirm;
+import dev.primacy.core.cluster.ReplicatedCommand.ResumeFailovers;
+import dev.primacy.core.decision.Decision.Commit;
+import dev.primacy.core.decision.Decision.Hold;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.EpochCause;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation.Bootstrapping;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.operation.Operation.Created;
@@ -19,18 +28,9 @@ import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Promoting;
 import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
-import dev.primacy.core.cluster.Policy.Automation;
-import dev.primacy.core.evidence.PrimaryChoice;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.cluster.ReplicatedCommand.BeginEpoch;
-import dev.primacy.core.cluster.ReplicatedCommand.Choose;
-import dev.primacy.core.cluster.ReplicatedCommand.Confirm;
-import dev.primacy.core.cluster.ReplicatedCommand.ResumeFailovers;
-import dev.primacy.core.evidence.Verdict;
-import dev.primacy.core.decision.Decision.Commit;
-import dev.primacy.core.decision.Decision.Hold;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.preflight.FailoverReadiness;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.NoActionReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -41,7 +41,7 @@ import java.util.Optional;
  */
 public final class Failover {
 
-  private static final int MOST_DOUBLINGS = 3;
+  private static final int MAX_DOUBLINGS = 3;
 
   private Failover() {}
 
@@ -50,17 +50,17 @@ public final class Failover {
       case Created _ -> new Hold(NoActionReason.NO_NODE_TO_BOOTSTRAP);
       case Bootstrapping _ -> new Hold(NoActionReason.BOOTSTRAPPING);
       case Steady _ -> watch(view);
-      case PreparingSwitchover move -> watchAndPrepare(view, move);
-      case StoppingPrimary move -> SwitchoverSteps.awaitStop(view, move);
-      case ChoosingPrimary begun -> recruitAndChoose(view, begun);
+      case PreparingSwitchover switchover -> watchAndPrepare(view, switchover);
+      case StoppingPrimary switchover -> SwitchoverSteps.awaitStop(view, switchover);
+      case ChoosingPrimary begun -> detachAndChoose(view, begun);
       case Promoting _ -> promoteAndConfirm(view);
     };
   }
 
   /** Prepares a switchover. If the primary fails meanwhile, the switchover becomes a failover. */
-  private static Decision watchAndPrepare(ClusterView view, PreparingSwitchover move) {
+  private static Decision watchAndPrepare(ClusterView view, PreparingSwitchover switchover) {
     Decision failure = watch(view);
-    return failure instanceof Commit ? failure : SwitchoverSteps.prepare(view, move);
+    return failure instanceof Commit ? failure : SwitchoverSteps.prepare(view, switchover);
   }
 
   private static Decision watch(ClusterView view) {
@@ -93,16 +93,16 @@ public final class Failover {
     if (view.state().policy().automation() != Automation.AUTOMATIC) {
       return new Hold(NoActionReason.AUTOMATION_OFF);
     }
-    List<FailoverCandidate> conceivable = FailoverCandidate.conceivable(view);
-    CandidateProof proof = new CandidateProof(view, conceivable);
-    boolean somebody =
-        FailoverReadiness.mayOneBePromoted(view, conceivable)
+    List<FailoverCandidate> potential = FailoverCandidate.potential(view);
+    CandidateProof proof = new CandidateProof(view, potential);
+    boolean replaceable =
+        FailoverReadiness.mayOneBePromoted(view, potential)
             && proof.fences(Optional.empty()).isPresent()
             && proof.completeness().isPresent();
-    if (!somebody) {
+    if (!replaceable) {
       return new Hold(NoActionReason.NOBODY_COULD_REPLACE_IT);
     }
-    NodeId lost = view.state().reigns().getLast().primary();
+    NodeId lost = view.state().primaryEpochs().getLast().primary();
     if (FailoverDelay.left(view).isPresent()) {
       return new Hold(NoActionReason.TOO_MANY_FAILOVERS);
     }
@@ -110,13 +110,13 @@ public final class Failover {
     return new Commit(new BeginEpoch(view.nextEpoch(), cause));
   }
 
-  private static Decision recruitAndChoose(ClusterView view, ChoosingPrimary begun) {
+  private static Decision detachAndChoose(ClusterView view, ChoosingPrimary begun) {
     List<FailoverCandidate> candidates = FailoverCandidate.of(view, begun);
-    PrimaryChoiceResult election = PrimaryChoiceResult.of(view, begun, candidates);
-    if (election.choice().isEmpty()) {
-      return new Hold(election.reason());
+    PrimaryChoiceResult result = PrimaryChoiceResult.of(view, begun, candidates);
+    if (result.choice().isEmpty()) {
+      return new Hold(result.reason());
     }
-    PrimaryChoice choice = election.choice().get();
+    PrimaryChoice choice = result.choice().get();
     // If the crashed primary is a candidate and still not the choice, waiting would change nothing.
     if (FailoverDelay.restarting(view, begun)
         .filter(lost ->
@@ -125,7 +125,7 @@ public final class Failover {
         .isPresent()) {
       return new Hold(NoActionReason.TOO_MANY_FAILOVERS);
     }
-    if (!isNumberFree(view, choice)) {
+    if (!isTimelineNumberFree(view, choice)) {
       return new Commit(new BeginEpoch(view.nextEpoch(), begun.cause()));
     }
     boolean alone = choice.followers().size() < choice.required();
@@ -142,8 +142,8 @@ public final class Failover {
    * Whether the promotion can use the epoch's number for its timeline. If the candidate was
    * promoted by hand, it may already have reached that number.
    */
-  private static boolean isNumberFree(ClusterView view, PrimaryChoice choice) {
-    return choice.origin() != Reign.Origin.PROMOTED
+  private static boolean isTimelineNumberFree(ClusterView view, PrimaryChoice choice) {
+    return choice.origin() != PrimaryEpoch.Origin.PROMOTED
         || choice.position().timeline().number() < view.state().epoch().number();
   }
 
@@ -157,10 +157,10 @@ public final class Failover {
     boolean othersMayCome =
         view.state().nodes().ids().stream()
             .filter(n -> !n.equals(choice.candidate()) && !choice.followers().contains(n))
-            .filter(n -> !isStoppedByOrder(view, begun, n))
+            .filter(n -> !isStoppedForSwitchover(view, begun, n))
             .filter(n -> !UnfollowedPrimary.isPassedOver(view, begun, n))
             .flatMap(n -> view.report(n).stream())
-            .anyMatch(r -> mayBecomeRecruit(view, begun, r) && r.facts().trouble().isEmpty());
+            .anyMatch(r -> mayBecomeCandidate(view, begun, r) && r.facts().trouble().isEmpty());
     return othersMayCome && !view.operationLasts(view.times().patience());
   }
 
@@ -168,9 +168,10 @@ public final class Failover {
    * Whether the node is the old primary, stopped for a switchover. The choice does not wait for it:
    * it can follow the new primary without a rewind, and starting it first would take longer.
    */
-  private static boolean isStoppedByOrder(ClusterView view, ChoosingPrimary begun, NodeId node) {
+  private static boolean isStoppedForSwitchover(
+      ClusterView view, ChoosingPrimary begun, NodeId node) {
     return begun.isPlanned()
-        && view.state().reigns().getLast().primary().equals(node)
+        && view.state().primaryEpochs().getLast().primary().equals(node)
         && view.report(node).filter(r -> r.server() instanceof ObservedServer.Down).isPresent();
   }
 
@@ -184,7 +185,7 @@ public final class Failover {
             .preferred()
             .filter(p -> !p.equals(choice.candidate()))
             .flatMap(view::lateReport)
-            .filter(r -> view.report(r.node()).isEmpty() || mayBecomeRecruit(view, begun, r))
+            .filter(r -> view.report(r.node()).isEmpty() || mayBecomeCandidate(view, begun, r))
             // A server that runs may only be slow. One that failed to start will fail again.
             .filter(
                 r -> r.facts().trouble().isEmpty() || !(r.server() instanceof ObservedServer.Down))
@@ -192,7 +193,7 @@ public final class Failover {
         && !view.operationLasts(view.times().stuck());
   }
 
-  private static boolean mayBecomeRecruit(
+  private static boolean mayBecomeCandidate(
       ClusterView view, ChoosingPrimary begun, AgentReport report) {
     return switch (report.server()) {
       case ObservedServer.Down _, ObservedServer.Unresponsive _, ObservedServer.Primary _ -> true;
@@ -211,12 +212,13 @@ public final class Failover {
    * all that precedes it is as durable as any acknowledged commit (I14).
    */
   private static Decision promoteAndConfirm(ClusterView view) {
-    Reign reign = view.state().reigns().getLast();
+    PrimaryEpoch primaryEpoch = view.state().primaryEpochs().getLast();
     Optional<ObservedServer.Primary> primary = view.runningPrimary();
-    if (primary.filter(p -> !p.marker().isBefore(reign.epoch())).isPresent()) {
-      return new Commit(new Confirm(reign.epoch(), primary.get().lineage(), view.phaseTimes()));
+    if (primary.filter(p -> !p.marker().isBefore(primaryEpoch.epoch())).isPresent()) {
+      return new Commit(
+          new Confirm(primaryEpoch.epoch(), primary.get().lineage(), view.phaseTimes()));
     }
-    List<Observation> failure = failure(view, reign);
+    List<Observation> failure = failure(view, primaryEpoch);
     if (!failure.isEmpty()) {
       // Clients can reach a promoted server before it is confirmed, so a query may crash it
       // already.
@@ -243,14 +245,16 @@ public final class Failover {
    * still may. Giving it up stops a server that may be almost ready, and the next node may be just
    * as slow.
    */
-  private static List<Observation> failure(ClusterView view, Reign reign) {
-    String agent = "agent " + reign.primary();
+  private static List<Observation> failure(ClusterView view, PrimaryEpoch primaryEpoch) {
+    String agent = "agent " + primaryEpoch.primary();
     // An agent that lost its memory no longer knows whether it promoted in this epoch.
     if (view.is(Verdict.STATE_LOST)
-        || view.report(reign.primary()).filter(r -> hasFailed(r.server(), reign)).isPresent()) {
+        || view.report(primaryEpoch.primary())
+            .filter(r -> hasFailed(r.server(), primaryEpoch))
+            .isPresent()) {
       return List.of(new Observation(agent, Observation.Seen.PROMOTION_FAILED, 0));
     }
-    if (!isGone(view, reign.primary()) && !hangs(view)) {
+    if (!isGone(view, primaryEpoch.primary()) && !hangs(view)) {
       return List.of();
     }
     List<Observation> seen = view.judgement().evidence();
@@ -261,17 +265,19 @@ public final class Failover {
 
   /** Whether the chosen node's agent is silent, and it or its host shows no sign of life. */
   private static boolean isGone(ClusterView view, NodeId chosen) {
-    Duration limit = grown(view, view.times().grace());
-    boolean lifeless =
-        !view.sight(chosen).connected() || view.is(Verdict.UNREACHABLE) || view.is(Verdict.CRASHED);
-    return lifeless
+    Duration limit = withBackoff(view, view.times().grace());
+    boolean unreachable =
+        !view.observations(chosen).connected()
+            || view.is(Verdict.UNREACHABLE)
+            || view.is(Verdict.CRASHED);
+    return unreachable
         && view.operationLasts(limit)
-        && view.sight(chosen).isSilentFor(view.now(), limit);
+        && view.observations(chosen).isSilentFor(view.now(), limit);
   }
 
   /** Whether the chosen node's agent or server has not answered once for a long time. */
   private static boolean hangs(ClusterView view) {
-    Duration limit = grown(view, view.times().patience());
+    Duration limit = withBackoff(view, view.times().patience());
     return !view.is(Verdict.DUPLICATE)
         && view.operationLasts(limit)
         && view.suspectedSince()
@@ -280,17 +286,18 @@ public final class Failover {
   }
 
   /** Doubles a limit for each promotion that has failed since the last confirmed primary. */
-  private static Duration grown(ClusterView view, Duration limit) {
-    int failed = view.state().reigns().size() - 2; // not the confirmed one, nor the present one
-    return limit.multipliedBy(1L << Math.clamp(failed, 0, MOST_DOUBLINGS));
+  private static Duration withBackoff(ClusterView view, Duration limit) {
+    int failed =
+        view.state().primaryEpochs().size() - 2; // not the confirmed one, nor the present one
+    return limit.multipliedBy(1L << Math.clamp(failed, 0, MAX_DOUBLINGS));
   }
 
-  private static boolean hasFailed(ObservedServer server, Reign reign) {
+  private static boolean hasFailed(ObservedServer server, PrimaryEpoch primaryEpoch) {
     return switch (server) {
-      case ObservedServer.Primary p -> !p.lineage().current().equals(reign.timeline());
+      case ObservedServer.Primary p -> !p.lineage().current().equals(primaryEpoch.timeline());
       // A standby may be in the middle of its promotion. If the promotion fails, the agent
       // stops the server.
-      case ObservedServer.Standby s -> !canStillBePromoted(s, reign);
+      case ObservedServer.Standby s -> !canStillBePromoted(s, primaryEpoch);
       case ObservedServer.Down _, ObservedServer.Absent _, ObservedServer.Unusable _ -> true;
       case ObservedServer.Unresponsive _ -> false;
     };
@@ -299,10 +306,11 @@ public final class Failover {
   /**
    * Whether the standby's agent can still carry out the promotion, rather than refuse it forever.
    */
-  private static boolean canStillBePromoted(ObservedServer.Standby standby, Reign reign) {
-    boolean belowChoice = !standby.lineage().holds(standby.end(), reign.start());
-    boolean numberIsTaken = !standby.end().timeline().isBelow(reign.timeline());
-    return reign.origin() == Reign.Origin.PROMOTED
+  private static boolean canStillBePromoted(
+      ObservedServer.Standby standby, PrimaryEpoch primaryEpoch) {
+    boolean belowChoice = !standby.lineage().holds(standby.end(), primaryEpoch.start());
+    boolean numberIsTaken = !standby.end().timeline().isBelow(primaryEpoch.timeline());
+    return primaryEpoch.origin() == PrimaryEpoch.Origin.PROMOTED
         && !(standby.settled() && (belowChoice || numberIsTaken));
   }
 }

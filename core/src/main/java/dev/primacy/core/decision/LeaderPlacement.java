@@ -1,10 +1,10 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.view.ClusterView;
-import dev.primacy.core.id.Address;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.operation.Operation.Bootstrapping;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.operation.Operation.Created;
@@ -12,8 +12,8 @@ import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Promoting;
 import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
-import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.view.ClusterView;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
@@ -37,13 +37,13 @@ import java.util.stream.Stream;
  * @param leader the current leader, which makes the choice
  * @param since when it became the leader, or last tried to transfer leadership
  * @param hosts the configured host of each manager
- * @param able the other managers whose logs are recent enough to take over
+ * @param eligible the other managers whose logs are recent enough to take over
  */
 public record LeaderPlacement(
     ManagerId leader,
     MonoTime since,
     SortedMap<ManagerId, String> hosts,
-    SortedSet<ManagerId> able) {
+    SortedSet<ManagerId> eligible) {
 
   /**
    * How long everything must have been quiet before a transfer. This is long compared with a
@@ -53,7 +53,7 @@ public record LeaderPlacement(
 
   public LeaderPlacement {
     hosts = Collections.unmodifiableSortedMap(new TreeMap<>(hosts));
-    able = Collections.unmodifiableSortedSet(new TreeSet<>(able));
+    eligible = Collections.unmodifiableSortedSet(new TreeSet<>(eligible));
   }
 
   /**
@@ -67,7 +67,7 @@ public record LeaderPlacement(
       return Optional.empty();
     }
     long here = primariesAt(leader, clusters);
-    return able.stream()
+    return eligible.stream()
         .filter(manager -> hosts.containsKey(manager))
         .min(Comparator.comparingLong(manager -> primariesAt(manager, clusters)))
         // A transfer must at least halve the primaries on the leader's host. With many clusters, a

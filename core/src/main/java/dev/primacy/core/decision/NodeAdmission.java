@@ -1,21 +1,7 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.view.NoActionReason;
-import dev.primacy.core.view.ClusterView;
-import dev.primacy.core.evidence.Loss;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation.Bootstrapping;
-import dev.primacy.core.operation.Operation.ChoosingPrimary;
-import dev.primacy.core.operation.Operation.Created;
-import dev.primacy.core.operation.Operation.PreparingSwitchover;
-import dev.primacy.core.operation.Operation.Promoting;
-import dev.primacy.core.operation.Operation.Steady;
-import dev.primacy.core.operation.Operation.StoppingPrimary;
-import dev.primacy.core.operation.OperationRecord;
-import dev.primacy.core.wal.Position;
 import dev.primacy.core.cluster.RebuildReason;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ReplicatedCommand.Bootstrap;
 import dev.primacy.core.cluster.ReplicatedCommand.Bootstrapped;
@@ -26,10 +12,24 @@ import dev.primacy.core.cluster.ReplicatedCommand.Register;
 import dev.primacy.core.cluster.ReplicatedCommand.UpdateSettings;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.evidence.Loss;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Operation.Bootstrapping;
+import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.operation.Operation.Created;
+import dev.primacy.core.operation.Operation.PreparingSwitchover;
+import dev.primacy.core.operation.Operation.Promoting;
+import dev.primacy.core.operation.Operation.Steady;
+import dev.primacy.core.operation.Operation.StoppingPrimary;
+import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.wal.Position;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -75,14 +75,14 @@ public final class NodeAdmission {
    * changed settings.
    */
   private static Optional<ReplicatedCommand> register(ClusterView view) {
-    for (NodeId id : view.sights().keySet()) {
+    for (NodeId id : view.observationsByNode().keySet()) {
       Optional<AgentReport> report = view.report(id);
       if (report.isEmpty()) {
         continue;
       }
       Optional<Node> node = view.state().nodes().find(id);
-      long birth = report.get().memory().birth();
-      if (node.filter(n -> n.enrolled() > birth).isEmpty()) {
+      long enrolmentIndex = report.get().memory().enrolmentIndex();
+      if (node.filter(n -> n.registrationIndex() > enrolmentIndex).isEmpty()) {
         boolean outdated = node.isEmpty() && hasUnknownData(view, report.get().memory());
         return Optional.of(new Register(id, report.get().settings(), outdated));
       }
@@ -112,7 +112,8 @@ public final class NodeAdmission {
                 .filter(r -> r.server() instanceof ObservedServer.Absent)
                 .isPresent())
         .min(
-            Comparator.comparingLong((Map.Entry<NodeId, Node> e) -> e.getValue().enrolled())
+            Comparator.comparingLong(
+                    (Map.Entry<NodeId, Node> e) -> e.getValue().registrationIndex())
                 .thenComparing(Map.Entry::getKey))
         .map(e -> new Bootstrap(e.getKey()));
   }
@@ -125,14 +126,15 @@ public final class NodeAdmission {
   private static boolean isBootstrapNodeLost(ClusterView view) {
     Duration patience = view.times().patience().multipliedBy(2);
     return view.operationLasts(patience)
-        && view.sight(view.state().reigns().getLast().primary()).isSilentFor(view.now(), patience);
+        && view.observations(view.state().primaryEpochs().getLast().primary())
+            .isSilentFor(view.now(), patience);
   }
 
   private static Optional<ReplicatedCommand> bootstrapped(ClusterView view) {
     OptionalLong systemId =
         view.runningPrimary().isEmpty()
             ? OptionalLong.empty()
-            : view.report(view.state().reigns().getLast().primary())
+            : view.report(view.state().primaryEpochs().getLast().primary())
                 .map(r -> r.facts().systemId())
                 .orElse(OptionalLong.empty());
     return systemId.isPresent()
@@ -146,7 +148,7 @@ public final class NodeAdmission {
    */
   private static Optional<ReplicatedCommand> admit(ClusterView view) {
     for (Map.Entry<NodeId, Node> e : view.state().nodes()) {
-      if (isUsurped(view, e)) {
+      if (isGrantNameMisused(view, e)) {
         return Optional.of(new GrantSyncStandby(e.getKey()));
       }
       boolean waits = e.getValue().grant().isEmpty() && isRebuiltAsOrdered(view, e);
@@ -159,12 +161,12 @@ public final class NodeAdmission {
     return Optional.empty();
   }
 
-  private static boolean isUsurped(ClusterView view, Map.Entry<NodeId, Node> e) {
+  private static boolean isGrantNameMisused(ClusterView view, Map.Entry<NodeId, Node> e) {
     return view.report(e.getKey())
             .filter(r -> r.server() instanceof ObservedServer.Standby)
             .isPresent()
         && view.runningPrimary()
-            .flatMap(p -> e.getValue().grant().filter(a -> p.hasStranger(a)))
+            .flatMap(p -> e.getValue().grant().filter(a -> p.hasNonServerClient(a)))
             .isPresent();
   }
 
@@ -178,7 +180,7 @@ public final class NodeAdmission {
         Optional<Long> bytes =
             settledStandby(view, loss.primary())
                 .filter(s -> loss.canBeMeasuredAt(s.end()))
-                .filter(_ -> vouches(view, loss))
+                .filter(_ -> isEvidenceFor(view, loss))
                 .map(s -> s.end().lsn().bytesSince(loss.kept()));
         if (bytes.isPresent()) {
           return Optional.of(new MeasureLoss(record.id(), loss.primary(), bytes.get()));
@@ -188,8 +190,10 @@ public final class NodeAdmission {
     return Optional.empty();
   }
 
-  private static boolean vouches(ClusterView view, Loss loss) {
-    return view.report(loss.primary()).filter(r -> r.memory().vouchesFor(loss.grant())).isPresent();
+  private static boolean isEvidenceFor(ClusterView view, Loss loss) {
+    return view.report(loss.primary())
+        .filter(r -> r.memory().isEvidenceFor(loss.grant()))
+        .isPresent();
   }
 
   private static boolean isRebuiltAsOrdered(ClusterView view, Map.Entry<NodeId, Node> e) {
@@ -215,7 +219,7 @@ public final class NodeAdmission {
             .filter(e -> view.report(e.getKey()).filter(r -> r.facts().fsync()).isPresent())
             .filter(e -> !needsCopy(view, e.getKey()))
             .count();
-    return admitted >= view.state().reigns().getLast().newestRule().rule().required();
+    return admitted >= view.state().primaryEpochs().getLast().newestRule().rule().required();
   }
 
   /**
@@ -297,7 +301,7 @@ public final class NodeAdmission {
   }
 
   static boolean isOnHistory(ClusterView view, ObservedServer.Standby standby) {
-    return NodeGoals.reach(view.state()).filter(r -> r.includes(standby.end())).isPresent();
+    return NodeGoals.followLimit(view.state()).filter(r -> r.includes(standby.end())).isPresent();
   }
 
   /**
@@ -307,21 +311,22 @@ public final class NodeAdmission {
    */
   private static boolean hasEnoughOtherCopies(
       ClusterView view, NodeId id, ObservedServer.Standby diverged) {
-    Reign reign = view.state().reigns().getLast();
+    PrimaryEpoch primaryEpoch = view.state().primaryEpochs().getLast();
     Position shared =
-        NodeGoals.reach(view.state())
+        NodeGoals.followLimit(view.state())
             .orElseThrow()
             .lineage()
             .sharedWith(diverged.lineage(), diverged.end());
     long copies =
         view.state().nodes().byId().entrySet().stream()
-            .filter(e -> !e.getKey().equals(id) && !e.getKey().equals(reign.primary()))
-            .filter(e -> e.getValue().rebuild().isEmpty() && !view.sight(e.getKey()).isRestored())
-            .flatMap(e -> view.sight(e.getKey()).report().stream())
+            .filter(e -> !e.getKey().equals(id) && !e.getKey().equals(primaryEpoch.primary()))
+            .filter(e ->
+                e.getValue().rebuild().isEmpty() && !view.observations(e.getKey()).isRestored())
+            .flatMap(e -> view.observations(e.getKey()).report().stream())
             .filter(
                 heard -> !view.isForeign(heard.report()) && holds(heard.report().server(), shared))
             .count();
-    return copies >= reign.newestRule().rule().required();
+    return copies >= primaryEpoch.newestRule().rule().required();
   }
 
   private static boolean holds(ObservedServer server, Position wanted) {

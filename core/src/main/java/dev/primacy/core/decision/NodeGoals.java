@@ -1,15 +1,18 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.candidate.UnfollowedPrimary;
-import dev.primacy.core.candidate.PrimaryChoiceResult;
-import dev.primacy.core.candidate.FailoverDelay;
-import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.candidate.FailoverDelay;
+import dev.primacy.core.candidate.PrimaryChoiceResult;
+import dev.primacy.core.candidate.UnfollowedPrimary;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.durability.LoggedDurabilityRule;
-import dev.primacy.core.wal.MaxWalEndToFollow;
 import dev.primacy.core.cluster.Node;
+import dev.primacy.core.cluster.RebuildReason;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation.Bootstrapping;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.operation.Operation.Created;
@@ -17,12 +20,9 @@ import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Promoting;
 import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
-import dev.primacy.core.cluster.RebuildReason;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.durability.SyncStandbyGrant;
-import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.order.Goal;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.MaxWalEndToFollow;
 import java.util.Optional;
 
 /**
@@ -36,10 +36,10 @@ public final class NodeGoals {
 
   /** Returns the goal of one node; empty if the node should stay as it is. */
   public static Optional<Goal> of(ClusterView view, NodeId id) {
-    if (view.sight(id).duplicate()) {
+    if (view.observations(id).duplicate()) {
       return Optional.empty();
     }
-    if (isUnborn(view, id)) {
+    if (needsEnrolment(view, id)) {
       return view.isMemoryExpected(id)
           ? Optional.empty()
           : Optional.of(new Goal.Enrol(view.state().lastGrant()));
@@ -48,47 +48,51 @@ public final class NodeGoals {
     Optional<Node> node = view.state().nodes().find(id);
     if (report.isEmpty()
         || node.isEmpty()
-        || node.get().enrolled() <= report.get().memory().birth()) {
+        || node.get().registrationIndex() <= report.get().memory().enrolmentIndex()) {
       return Optional.empty();
     }
     return switch (view.state().operation()) {
       case Created _ -> Optional.empty();
-      case Bootstrapping _ -> founding(view.state(), id);
-      case PreparingSwitchover move -> Optional.of(preparing(view.state(), move, id, node.get()));
+      case Bootstrapping _ -> bootstrapping(view.state(), id);
+      case PreparingSwitchover switchover ->
+          Optional.of(preparing(view.state(), switchover, id, node.get()));
       // Only the old primary gets a goal. The standbys keep acknowledging under the last epoch.
-      case StoppingPrimary move ->
-          move.order().from().equals(id) ? Optional.of(new Goal.StopPrimary()) : Optional.empty();
+      case StoppingPrimary switchover ->
+          switchover.request().from().equals(id)
+              ? Optional.of(new Goal.StopPrimary())
+              : Optional.empty();
       case ChoosingPrimary begun -> Optional.of(begun(view, begun, id, report.get()));
       case Promoting _ -> Optional.of(chosen(view, id, node.get()));
       case Steady _ -> Optional.of(steady(view.state(), id, node.get()));
     };
   }
 
-  private static boolean isUnborn(ClusterView view, NodeId id) {
-    return view.sight(id)
+  private static boolean needsEnrolment(ClusterView view, NodeId id) {
+    return view.observations(id)
         .fresh(view.now(), view.times().silent())
-        .filter(r -> !r.memory().born() || view.sight(id).isRestored())
+        .filter(r -> !r.memory().enrolled() || view.observations(id).isRestored())
         .filter(r -> !view.isForeign(r))
         .isPresent();
   }
 
-  private static Optional<Goal> founding(ClusterState state, NodeId id) {
-    Reign reign = state.reigns().getLast();
-    return reign.primary().equals(id)
-        ? Optional.of(new Goal.Bootstrap(reign.grant()))
+  private static Optional<Goal> bootstrapping(ClusterState state, NodeId id) {
+    PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
+    return primaryEpoch.primary().equals(id)
+        ? Optional.of(new Goal.Bootstrap(primaryEpoch.grant()))
         : Optional.empty();
   }
 
   private static Goal preparing(
-      ClusterState state, PreparingSwitchover move, NodeId id, Node node) {
-    return move.order().from().equals(id)
-        ? new Goal.PrepareSwitchover(lead(state, state.reigns().getLast()), move.index())
+      ClusterState state, PreparingSwitchover switchover, NodeId id, Node node) {
+    return switchover.request().from().equals(id)
+        ? new Goal.PrepareSwitchover(
+            bePrimary(state, state.primaryEpochs().getLast()), switchover.index())
         : steady(state, id, node);
   }
 
   private static Goal begun(
       ClusterView view, ChoosingPrimary begun, NodeId id, AgentReport report) {
-    Optional<Reign> old =
+    Optional<PrimaryEpoch> old =
         PrimaryChoiceResult.reinstatable(view).stream()
             .filter(r -> r.primary().equals(id))
             .findFirst();
@@ -98,11 +102,11 @@ public final class NodeGoals {
     boolean isPassedOver = UnfollowedPrimary.isPassedOver(view, begun, id);
     return switch (report.server()) {
       case ObservedServer.Primary p
-          when mayLeadOn(view, old.get(), report, p)
+          when mayBeReinstated(view, old.get(), report, p)
               && !isPassedOver
-              && !isPledgedInVain(view, begun)
+              && !isReinstatementOverdue(view, begun)
               && begun.forced().isEmpty() ->
-          new Goal.Pledged();
+          new Goal.PromiseOnly();
       // It was started because it is needed, and recovers. That may take long after a crash.
       case ObservedServer.Unresponsive _
           when !isPassedOver
@@ -118,13 +122,16 @@ public final class NodeGoals {
   }
 
   /**
-   * Whether a running old primary can be reinstated. It must be evidence for its own primary epoch, be on that
-   * primary epoch's timeline, and still be able to write to its disk.
+   * Whether a running old primary can be reinstated. It must be evidence for its own primary epoch,
+   * be on that primary epoch's timeline, and still be able to write to its disk.
    */
-  private static boolean mayLeadOn(
-      ClusterView view, Reign reign, AgentReport report, ObservedServer.Primary primary) {
-    return report.memory().vouchesFor(reign.grant())
-        && primary.lineage().current().equals(reign.timeline())
+  private static boolean mayBeReinstated(
+      ClusterView view,
+      PrimaryEpoch primaryEpoch,
+      AgentReport report,
+      ObservedServer.Primary primary) {
+    return report.memory().isEvidenceFor(primaryEpoch.grant())
+        && primary.lineage().current().equals(primaryEpoch.timeline())
         && !view.isStuck(primary);
   }
 
@@ -132,8 +139,8 @@ public final class NodeGoals {
    * Whether the old primary runs and has promised the new epoch, but cannot be reinstated. Then it
    * only delays the failover.
    */
-  private static boolean isPledgedInVain(ClusterView view, ChoosingPrimary begun) {
-    return PrimaryChoiceResult.pledgedPrimary(view, begun).isPresent()
+  private static boolean isReinstatementOverdue(ClusterView view, ChoosingPrimary begun) {
+    return PrimaryChoiceResult.promisedPrimary(view, begun).isPresent()
         && view.operationLasts(view.times().grace());
   }
 
@@ -146,24 +153,23 @@ public final class NodeGoals {
     if (begun
         .preferred()
         .or(() -> FailoverDelay.restarting(view, begun))
-        .filter(view.state().reigns().getLast().primary()::equals)
+        .filter(view.state().primaryEpochs().getLast().primary()::equals)
         .isPresent()) {
       return true;
     }
-    PrimaryChoiceResult election =
+    PrimaryChoiceResult result =
         PrimaryChoiceResult.of(view, begun, FailoverCandidate.of(view, begun));
-    boolean enough =
-        election.choice().filter(c -> c.followers().size() >= c.required()).isPresent();
-    boolean othersAreIn =
+    boolean enough = result.choice().filter(c -> c.followers().size() >= c.required()).isPresent();
+    boolean othersAreCandidates =
         view.state().nodes().ids().stream()
-            .filter(n -> !n.equals(view.state().reigns().getLast().primary()))
+            .filter(n -> !n.equals(view.state().primaryEpochs().getLast().primary()))
             .flatMap(n -> view.report(n).stream())
             .filter(r -> r.server() instanceof ObservedServer.Standby)
-            .allMatch(r -> isIn(view, begun, r));
-    return !enough && (othersAreIn || view.operationLasts(view.times().grace()));
+            .allMatch(r -> isCandidate(view, begun, r));
+    return !enough && (othersAreCandidates || view.operationLasts(view.times().grace()));
   }
 
-  private static boolean isIn(ClusterView view, ChoosingPrimary begun, AgentReport report) {
+  private static boolean isCandidate(ClusterView view, ChoosingPrimary begun, AgentReport report) {
     return report.obeys(view.state().epoch(), begun.index())
         && report.server() instanceof ObservedServer.Standby s
         && s.isDetached()
@@ -172,12 +178,12 @@ public final class NodeGoals {
 
   private static Goal chosen(ClusterView view, NodeId id, Node node) {
     ClusterState state = view.state();
-    Reign reign = state.reigns().getLast();
-    if (reign.primary().equals(id)) {
-      return lead(state, reign);
+    PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
+    if (primaryEpoch.primary().equals(id)) {
+      return bePrimary(state, primaryEpoch);
     }
     if (node.grant().isPresent()) {
-      return stand(state, node.grant().get());
+      return beStandby(state, node.grant().get());
     }
     if (node.rebuild().isPresent()) {
       Node.Rebuild order = node.rebuild().get();
@@ -187,11 +193,12 @@ public final class NodeGoals {
       return rebuild(state, id, order, !mayRewind);
     }
     // A stopped old primary stays stopped while the new one starts, unless it has to acknowledge.
-    boolean wasInCharge = state.reigns().stream().anyMatch(r -> r.primary().equals(id));
-    boolean isMissed =
-        reign.newestRule().rule().syncStandbys().size() < reign.newestRule().rule().required();
-    return wasInCharge
-            && !isMissed
+    boolean wasPrimary = state.primaryEpochs().stream().anyMatch(r -> r.primary().equals(id));
+    boolean lacksSyncStandbys =
+        primaryEpoch.newestRule().rule().syncStandbys().size()
+            < primaryEpoch.newestRule().rule().required();
+    return wasPrimary
+            && !lacksSyncStandbys
             && !isStandby(view, id)
             && !view.operationLasts(view.times().grace())
         ? new Goal.Stopped()
@@ -203,14 +210,14 @@ public final class NodeGoals {
   }
 
   private static Goal steady(ClusterState state, NodeId id, Node node) {
-    Reign reign = state.reigns().getLast();
-    if (reign.primary().equals(id)) {
-      return lead(state, reign);
+    PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
+    if (primaryEpoch.primary().equals(id)) {
+      return bePrimary(state, primaryEpoch);
     }
     if (node.rebuild().isPresent()) {
       return rebuild(state, id, node.rebuild().get(), false);
     }
-    return node.grant().isPresent() ? stand(state, node.grant().get()) : new Goal.Detached();
+    return node.grant().isPresent() ? beStandby(state, node.grant().get()) : new Goal.Detached();
   }
 
   private static Goal rebuild(
@@ -218,7 +225,7 @@ public final class NodeGoals {
     if (rebuild.reason() == RebuildReason.ORDERED && !state.mayLoseData(id)) {
       return new Goal.Detached(); // a durability rule still names it; soon none does
     }
-    String source = replicationAddress(state, state.reigns().getLast());
+    String source = replicationAddress(state, state.primaryEpochs().getLast());
     boolean needed = keepsData || state.isEvidence(id);
     // A rewind relies on the timelines of the old data. Those of void data prove nothing. A rewind
     // does not help a node that only lacks WAL, either: it has nothing to rewind.
@@ -230,23 +237,24 @@ public final class NodeGoals {
     return new Goal.Rebuild(rebuild.order(), source, state.lastGrant(), cloneOnly);
   }
 
-  private static Goal.BePrimary lead(ClusterState state, Reign reign) {
-    LoggedDurabilityRule rule = reign.newestRule();
+  private static Goal.BePrimary bePrimary(ClusterState state, PrimaryEpoch primaryEpoch) {
+    LoggedDurabilityRule rule = primaryEpoch.newestRule();
     return new Goal.BePrimary(
-        reign.epoch(),
-        reign.origin(),
-        reign.timeline(),
-        reign.start(),
+        primaryEpoch.epoch(),
+        primaryEpoch.origin(),
+        primaryEpoch.timeline(),
+        primaryEpoch.start(),
         rule.number(),
         rule.rule(),
-        reign.decision(),
-        state.isLeased(reign.primary()),
+        primaryEpoch.decision(),
+        state.isLeased(primaryEpoch.primary()),
         state.policy().isolationLimit());
   }
 
-  private static Goal stand(ClusterState state, SyncStandbyGrant grant) {
-    Reign reign = state.reigns().getLast();
-    return new Goal.BeStandby(replicationAddress(state, reign), grant, reach(state).orElseThrow());
+  private static Goal beStandby(ClusterState state, SyncStandbyGrant grant) {
+    PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
+    return new Goal.BeStandby(
+        replicationAddress(state, primaryEpoch), grant, followLimit(state).orElseThrow());
   }
 
   /**
@@ -260,21 +268,24 @@ public final class NodeGoals {
    * <p>Without this exception, a standby that lost its connection before CONFIRM could not come
    * back to acknowledge the epoch marker, for which CONFIRM waits.
    */
-  static Optional<MaxWalEndToFollow> reach(ClusterState state) {
+  static Optional<MaxWalEndToFollow> followLimit(ClusterState state) {
     return state
-        .reign()
-        .map(reign ->
-            state.operation() instanceof Promoting && reign.origin() == Reign.Origin.PROMOTED
+        .primaryEpoch()
+        .map(primaryEpoch ->
+            state.operation() instanceof Promoting
+                    && primaryEpoch.origin() == PrimaryEpoch.Origin.PROMOTED
                 ? new MaxWalEndToFollow(
-                    reign.lineage().forkedAt(reign.start().lsn(), reign.timeline()),
+                    primaryEpoch
+                        .lineage()
+                        .forkedAt(primaryEpoch.start().lsn(), primaryEpoch.timeline()),
                     Optional.empty())
-                : new MaxWalEndToFollow(reign.lineage(), Optional.empty()));
+                : new MaxWalEndToFollow(primaryEpoch.lineage(), Optional.empty()));
   }
 
-  private static String replicationAddress(ClusterState state, Reign reign) {
+  private static String replicationAddress(ClusterState state, PrimaryEpoch primaryEpoch) {
     return state
         .nodes()
-        .find(reign.primary())
+        .find(primaryEpoch.primary())
         .map(n -> n.settings().replicationAddress())
         .orElseThrow();
   }

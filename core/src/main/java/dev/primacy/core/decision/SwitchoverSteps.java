@@ -1,21 +1,21 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.view.NoActionReason;
-import dev.primacy.core.view.ClusterView;
-import dev.primacy.core.preflight.SwitchoverPreflight;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.decision.Decision.Commit;
+import dev.primacy.core.decision.Decision.Hold;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationProblem.Kind;
+import dev.primacy.core.preflight.SwitchoverPreflight;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.wal.Position;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.decision.Decision.Commit;
-import dev.primacy.core.decision.Decision.Hold;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.ObservedServer;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -36,21 +36,21 @@ public final class SwitchoverSteps {
    * Waits until the checks pass and the checkpoint is written. If that takes too long, the
    * switchover is cancelled, and no client has been interrupted.
    */
-  static Decision prepare(ClusterView view, PreparingSwitchover move) {
-    NodeId target = move.order().to();
-    Optional<OperationProblem> hindrance = SwitchoverPreflight.hindrance(view, target);
-    if (hindrance.isPresent()) {
+  static Decision prepare(ClusterView view, PreparingSwitchover switchover) {
+    NodeId target = switchover.request().to();
+    Optional<OperationProblem> firstProblem = SwitchoverPreflight.firstProblem(view, target);
+    if (firstProblem.isPresent()) {
       // Clients notice nothing of this wait, so a target that runs gets as long as the checkpoint.
       boolean runs =
           view.lateReport(target).filter(r -> ClusterView.isRunning(r.server())).isPresent();
       return view.operationLasts(runs ? preparation(view) : view.times().stuck())
-          ? new Commit(new ReplicatedCommand.CancelSwitchover(hindrance.get()))
+          ? new Commit(new ReplicatedCommand.CancelSwitchover(firstProblem.get()))
           : new Hold(NoActionReason.WAITING_FOR_TARGET);
     }
     boolean written =
-        view.runningPrimary().filter(p -> p.checkpointed() >= move.index()).isPresent();
+        view.runningPrimary().filter(p -> p.checkpointed() >= switchover.index()).isPresent();
     if (written) {
-      return awaitPoolers(view, move);
+      return awaitPoolers(view, switchover);
     }
     return view.operationLasts(preparation(view))
         ? new Commit(
@@ -63,9 +63,10 @@ public final class SwitchoverSteps {
   }
 
   /** The poolers pause last, so that their clients do not wait for the checkpoint. */
-  public static Decision awaitPoolers(ClusterView view, PreparingSwitchover move) {
-    boolean failed = view.poolers().anyFailedFor() == move.index();
-    if (view.poolers().allPausedFor() >= move.index() || (failed && move.order().isForShutdown())) {
+  public static Decision awaitPoolers(ClusterView view, PreparingSwitchover switchover) {
+    boolean failed = view.poolers().anyFailedFor() == switchover.index();
+    if (view.poolers().allPausedFor() >= switchover.index()
+        || (failed && switchover.request().isForShutdown())) {
       return new Commit(new ReplicatedCommand.StopPrimary(view.nextEpoch()));
     }
     return failed || view.operationLasts(preparation(view).plus(view.times().stuck()))
@@ -74,13 +75,13 @@ public final class SwitchoverSteps {
         : new Hold(NoActionReason.WAITING_FOR_POOLERS);
   }
 
-  static Decision awaitStop(ClusterView view, StoppingPrimary move) {
-    NodeId from = move.order().from();
-    NodeId to = move.order().to();
+  static Decision awaitStop(ClusterView view, StoppingPrimary switchover) {
+    NodeId from = switchover.request().from();
+    NodeId to = switchover.request().to();
     Optional<AgentReport> old =
-        view.report(from).filter(r -> r.obeys(view.state().epoch(), move.index()));
+        view.report(from).filter(r -> r.obeys(view.state().epoch(), switchover.index()));
     // The last report counts even if it is not fresh: the agent of a slow host is often late.
-    Optional<LocalFacts> facts = view.sight(from).report().map(h -> h.report().facts());
+    Optional<LocalFacts> facts = view.observations(from).report().map(h -> h.report().facts());
     Duration limit = view.times().stuck();
     if (facts.filter(LocalFacts::isStopping).isPresent() && !isGone(view, from)) {
       return new Hold(NoActionReason.WAITING_FOR_PRIMARY_TO_STOP); // its agent ends a hanging stop
@@ -91,56 +92,56 @@ public final class SwitchoverSteps {
     if (old.isPresent()
         && old.get().server() instanceof ObservedServer.Down(boolean attached, var end)
         && !attached) {
-      return stopped(view, move, end, late, heldUpBy);
+      return stopped(view, switchover, end, late, heldUpBy);
     }
     if (isGone(view, from)) {
-      return candidate(to, Kind.PRIMARY_AGENT_SILENT, heldUpBy);
+      return beginEpochPreferring(to, Kind.PRIMARY_AGENT_SILENT, heldUpBy);
     }
     if (isGone(view, to)) {
-      return candidate(from, Kind.TARGET_AGENT_SILENT, heldUpBy);
+      return beginEpochPreferring(from, Kind.TARGET_AGENT_SILENT, heldUpBy);
     }
     return late
-        ? candidate(from, Kind.PRIMARY_NOT_STOPPED, heldUpBy)
+        ? beginEpochPreferring(from, Kind.PRIMARY_NOT_STOPPED, heldUpBy)
         : new Hold(NoActionReason.WAITING_FOR_PRIMARY_TO_STOP);
   }
 
   private static Decision stopped(
       ClusterView view,
-      StoppingPrimary move,
+      StoppingPrimary switchover,
       Optional<Position> end,
       boolean late,
       String heldUpBy) {
-    NodeId to = move.order().to();
+    NodeId to = switchover.request().to();
     if (end.isEmpty()) {
-      return candidate(to, Kind.PRIMARY_NOT_STOPPED_CLEANLY, heldUpBy);
+      return beginEpochPreferring(to, Kind.PRIMARY_NOT_STOPPED_CLEANLY, heldUpBy);
     }
     if (hasFlushed(view, to, end.get())) {
       return heldUpBy.isEmpty()
           ? new Commit(new ReplicatedCommand.BeginSwitchoverEpoch(to, Optional.empty()))
-          : candidate(to, Kind.PRIMARY_STOPPED_SLOWLY, heldUpBy);
+          : beginEpochPreferring(to, Kind.PRIMARY_STOPPED_SLOWLY, heldUpBy);
     }
     return late || isGone(view, to)
-        ? candidate(move.order().from(), Kind.TARGET_LACKS_WAL, heldUpBy)
+        ? beginEpochPreferring(switchover.request().from(), Kind.TARGET_LACKS_WAL, heldUpBy)
         : new Hold(NoActionReason.WAITING_FOR_TARGET);
   }
 
   private static boolean hasFlushed(ClusterView view, NodeId target, Position end) {
-    Reign reign = view.state().reigns().getLast();
+    PrimaryEpoch primaryEpoch = view.state().primaryEpochs().getLast();
     return view.report(target)
         .filter(r ->
             r.server() instanceof ObservedServer.Standby s
-                && s.end().timeline().equals(reign.timeline())
+                && s.end().timeline().equals(primaryEpoch.timeline())
                 && s.lineage().holds(s.end(), end))
         .isPresent();
   }
 
   private static boolean isGone(ClusterView view, NodeId node) {
     return view.lateReport(node).isEmpty()
-        && view.sight(node).isSilentFor(view.now(), view.times().grace())
+        && view.observations(node).isSilentFor(view.now(), view.times().grace())
         && view.operationLasts(view.times().grace());
   }
 
-  private static Decision candidate(NodeId preferred, Kind problem, String heldUpBy) {
+  private static Decision beginEpochPreferring(NodeId preferred, Kind problem, String heldUpBy) {
     return new Commit(
         new ReplicatedCommand.BeginSwitchoverEpoch(
             preferred, Optional.of(OperationProblem.ofStop(problem, heldUpBy))));

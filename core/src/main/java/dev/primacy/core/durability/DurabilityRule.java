@@ -1,8 +1,8 @@
 package dev.primacy.core.durability;
 
-import dev.primacy.core.id.NodeId;
 import static java.util.stream.Collectors.joining;
 
+import dev.primacy.core.id.NodeId;
 import java.util.Collection;
 import java.util.List;
 
@@ -62,8 +62,8 @@ public record DurabilityRule(List<SyncStandbyGrant> syncStandbys, int required) 
     }
   }
 
-  public static DurabilityRule any(int required, Collection<SyncStandbyGrant> acknowledgers) {
-    return new DurabilityRule(List.copyOf(acknowledgers), required);
+  public static DurabilityRule any(int required, Collection<SyncStandbyGrant> syncStandbys) {
+    return new DurabilityRule(List.copyOf(syncStandbys), required);
   }
 
   /**

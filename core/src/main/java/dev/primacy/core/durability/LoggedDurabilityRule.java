@@ -1,8 +1,8 @@
 package dev.primacy.core.durability;
 
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import java.util.Optional;
 
 /**
@@ -16,7 +16,7 @@ import java.util.Optional;
 public record LoggedDurabilityRule(
     long number, DurabilityRule rule, Stage stage, Optional<Floor> floor) {
 
-  /** The number of a mixture of rules, which is in no log ({@link Reign#rulesToProve}). */
+  /** The number of a mixture of rules, which is in no log ({@link PrimaryEpoch#rulesToProve}). */
   public static final long MIXTURE = 0;
 
   /** Whether the primary is known to have loaded the rule. */
@@ -26,8 +26,8 @@ public record LoggedDurabilityRule(
   }
 
   /**
-   * The least WAL that a candidate must hold for a rule with W = 0, where no synchronous standby
-   * is evidence for commits.
+   * The least WAL that a candidate must hold for a rule with W = 0, where no synchronous standby is
+   * evidence for commits.
    */
   public sealed interface Floor {
     /** A position that was flushed when the rule was loaded. */

@@ -1,6 +1,7 @@
 package dev.primacy.core.durability;
 
 import dev.primacy.core.id.NodeId;
+
 /**
  * A node's right to count as a synchronous standby, with a unique number. The standby streams with
  * it as {@code application_name}.

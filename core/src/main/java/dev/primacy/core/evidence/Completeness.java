@@ -1,8 +1,8 @@
 package dev.primacy.core.evidence;
 
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Position;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Position;
 import java.util.Optional;
 
 /**
@@ -15,10 +15,10 @@ public sealed interface Completeness {
   Epoch epoch();
 
   /** Whether commits of that epoch may be lost in spite of this evidence. */
-  default boolean mayLack() {
+  default boolean mayLoseCommits() {
     return switch (this) {
       case FloorHeld _, LossAccepted _ -> true;
-      case VouchedFor _,
+      case QuorumIntact _,
           LaterTimeline _,
           LaterPosition _,
           LaterMarker _,
@@ -29,7 +29,7 @@ public sealed interface Completeness {
   }
 
   /** Candidates are evidence for at least |A| - W + 1 grants of the rule. */
-  record VouchedFor(Epoch epoch, FencingEvidence.Count count) implements Completeness {}
+  record QuorumIntact(Epoch epoch, FencingEvidence.Count count) implements Completeness {}
 
   /**
    * A candidate holds WAL of a later promotion's timeline. That promotion was already proven

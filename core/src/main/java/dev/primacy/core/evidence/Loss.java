@@ -1,10 +1,10 @@
 package dev.primacy.core.evidence;
 
-import dev.primacy.core.wal.Timeline;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import java.util.Optional;
 
 /**
@@ -20,22 +20,22 @@ import java.util.Optional;
 public record Loss(NodeId primary, Timeline timeline, long grant, Lsn kept, Optional<Long> bytes) {
 
   /**
-   * The possible loss of a primary epoch's commits through a choice; empty if evidence shows that none are
-   * lost.
+   * The possible loss of a primary epoch's commits through a choice; empty if evidence shows that
+   * none are lost.
    */
-  public static Optional<Loss> of(Reign reign, PrimaryChoice choice) {
+  public static Optional<Loss> of(PrimaryEpoch primaryEpoch, PrimaryChoice choice) {
     boolean proven =
         choice.completeness().stream()
-            .filter(c -> c.epoch().equals(reign.epoch()))
-            .noneMatch(Completeness::mayLack);
+            .filter(c -> c.epoch().equals(primaryEpoch.epoch()))
+            .noneMatch(Completeness::mayLoseCommits);
     return proven
         ? Optional.empty()
         : Optional.of(
             new Loss(
-                reign.primary(),
-                reign.timeline(),
-                reign.grant(),
-                reign.written().sharedWith(choice.lineage(), choice.position()).lsn(),
+                primaryEpoch.primary(),
+                primaryEpoch.timeline(),
+                primaryEpoch.grant(),
+                primaryEpoch.writtenLineage().sharedWith(choice.lineage(), choice.position()).lsn(),
                 Optional.empty()));
   }
 

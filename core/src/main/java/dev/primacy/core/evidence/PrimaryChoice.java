@@ -1,9 +1,9 @@
 package dev.primacy.core.evidence;
 
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Position;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.id.NodeId;
 import java.util.List;
 
 /**
@@ -21,12 +21,12 @@ import java.util.List;
  */
 public record PrimaryChoice(
     NodeId candidate,
-    Reign.Origin origin,
+    PrimaryEpoch.Origin origin,
     Position position,
     Lineage lineage,
     List<FencingEvidence> fences,
     List<Completeness> completeness,
-    List<Ranked> ranking,
+    List<RankedCandidate> ranking,
     List<NodeId> followers,
     int required) {
 

@@ -7,8 +7,8 @@ import java.util.Comparator;
  * it.
  *
  * <p>An agent that has seen a generation refuses orders of older ones forever. So managers that
- * come back after they were replaced have no power any more. Only an operator's request begins a new
- * generation.
+ * come back after they were replaced have no power any more. Only an operator's request begins a
+ * new generation.
  *
  * @param number 0 for the managers that created the cluster
  * @param draw a random number, so that two manager groups that recover one cluster at the same time

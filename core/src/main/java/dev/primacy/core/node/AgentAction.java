@@ -8,14 +8,14 @@ import java.util.Optional;
  * An action that the {@link AgentLoop} requests from the agent's process, because the loop itself
  * does no I/O.
  *
- * <p>Each {@link Look}, {@link Save} and {@link Perform} is answered by one event. The loop asks
+ * <p>Each {@link Observe}, {@link Save} and {@link Perform} is answered by one event. The loop asks
  * for one of them at a time, and other events may wait until then. Only {@link LongRunningEffects}
  * run beside the loop, which keeps observing the server meanwhile.
  */
 public sealed interface AgentAction {
 
   /** Observe the local server. */
-  record Look() implements AgentAction {}
+  record Observe() implements AgentAction {}
 
   /**
    * Write the state file. If that fails, the agent's process must end, because it must not answer

@@ -1,6 +1,7 @@
 package dev.primacy.core.node;
 
 import dev.primacy.core.order.Order;
+
 /** An event that the agent's loop reacts to. */
 public sealed interface AgentEvent {
 
@@ -16,8 +17,8 @@ public sealed interface AgentEvent {
   /** The time that {@link AgentAction.WakeAt} named has come. An early event does no harm. */
   record TimePassed() implements AgentEvent {}
 
-  /** Answers {@link AgentAction.Look}. */
-  record LookFinished(LocalFacts facts) implements AgentEvent {}
+  /** Answers {@link AgentAction.Observe}. */
+  record ObservationFinished(LocalFacts facts) implements AgentEvent {}
 
   /** Answers {@link AgentAction.Save}: the memory is on disk and survives a power failure. */
   record MemorySaved() implements AgentEvent {}

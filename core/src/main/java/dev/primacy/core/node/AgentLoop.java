@@ -1,26 +1,26 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.order.OrderStamp;
-import dev.primacy.core.order.Lease;
-import dev.primacy.core.order.Goal;
-import dev.primacy.core.order.Order;
 import static dev.primacy.core.safeguard.Safeguard.OBSERVE_AFTER_CHANGE;
 import static dev.primacy.core.safeguard.Safeguard.SAVE_BEFORE_ACTING;
 
 import dev.primacy.core.node.AgentAction.GiveUp;
 import dev.primacy.core.node.AgentAction.KeepLease;
-import dev.primacy.core.node.AgentAction.Look;
+import dev.primacy.core.node.AgentAction.Observe;
 import dev.primacy.core.node.AgentAction.Perform;
 import dev.primacy.core.node.AgentAction.Publish;
 import dev.primacy.core.node.AgentAction.Save;
 import dev.primacy.core.node.AgentAction.WakeAt;
 import dev.primacy.core.node.AgentEvent.EffectFinished;
-import dev.primacy.core.node.AgentEvent.LookFinished;
 import dev.primacy.core.node.AgentEvent.ManagerHeard;
 import dev.primacy.core.node.AgentEvent.MemorySaved;
+import dev.primacy.core.node.AgentEvent.ObservationFinished;
 import dev.primacy.core.node.AgentEvent.OrderReceived;
 import dev.primacy.core.node.AgentEvent.ServerChanged;
 import dev.primacy.core.node.AgentEvent.TimePassed;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.Lease;
+import dev.primacy.core.order.Order;
+import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
@@ -40,15 +40,15 @@ public final class AgentLoop {
   /**
    * How often the loop observes the server.
    *
-   * @param heartbeat the longest time between two observations, and between two reports. A standby that is
-   *     as ordered and has not changed since the last observation waits twice as long
-   * @param brisk the time between two observations after the loop did something, because more is about to
-   *     change
-   * @param relaxed replaces {@code brisk} for a primary that takes writes as ordered, and for a
+   * @param heartbeat the longest time between two observations, and between two reports. A standby
+   *     that is as ordered and has not changed since the last observation waits twice as long
+   * @param fast the time between two observations after the loop did something, because more is
+   *     about to change
+   * @param relaxed replaces {@code fast} for a primary that takes writes as ordered, and for a
    *     standby that has just begun to stream. That leaves the processor to returning applications
-   * @param briskFor how long the shorter times apply after the loop did something
+   * @param fastFor how long the shorter times apply after the loop did something
    */
-  public record Pace(Duration heartbeat, Duration brisk, Duration relaxed, Duration briskFor) {
+  public record Pace(Duration heartbeat, Duration fast, Duration relaxed, Duration fastFor) {
     public static final Pace DEFAULT =
         new Pace(
             Duration.ofMillis(250),
@@ -58,10 +58,10 @@ public final class AgentLoop {
   }
 
   /** A memory that is being saved, and the facts on which it is based. */
-  private record Saving(AgentMemory memory, LocalFacts before) {}
+  private record PendingSave(AgentMemory memory, LocalFacts before) {}
 
   /** An effect that is under way, and the facts on which it is based. */
-  private record Acting(LocalEffect effect, LocalFacts before) {}
+  private record RunningEffect(LocalEffect effect, LocalFacts before) {}
 
   private static final NodeControllerResult AS_ORDERED =
       new NodeControllerResult.Rest(NodeControllerResult.Why.AS_ORDERED);
@@ -73,23 +73,24 @@ public final class AgentLoop {
   private final Pace pace;
   private final Retries retries = new Retries();
 
-  private boolean looking;
-  private MonoTime lookBegan = new MonoTime(0);
-  // Whether the current observation began before the last effect ended. It may have seen the old or the
+  private boolean observing;
+  private MonoTime observationBegan = new MonoTime(0);
+  // Whether the current observation began before the last effect ended. It may have seen the old or
+  // the
   // new state, so the loop ignores its result.
   private boolean tooEarly;
-  private Optional<Saving> saving = Optional.empty();
-  private Optional<Acting> acting = Optional.empty();
+  private Optional<PendingSave> saving = Optional.empty();
+  private Optional<RunningEffect> acting = Optional.empty();
 
   private NodeControllerResult step =
-      new NodeControllerResult.Rest(NodeControllerResult.Why.NEWBORN);
+      new NodeControllerResult.Rest(NodeControllerResult.Why.NOT_ENROLLED);
   // The effect that succeeded since the loop last waited. If the controller asks for the same one
   // again, its result only needs time to show.
   private Optional<LocalEffect> succeeded = Optional.empty();
   private Optional<LocalEffect> lastEffect = Optional.empty();
-  private boolean lookSoon = true;
-  private MonoTime lookAt = new MonoTime(0);
-  private Optional<MonoTime> briskUntil = Optional.empty();
+  private boolean observeSoon = true;
+  private MonoTime observeAt = new MonoTime(0);
+  private Optional<MonoTime> fastUntil = Optional.empty();
 
   // After an order, a switchover may wait for this standby for as long as the primary takes to
   // stop.
@@ -119,12 +120,12 @@ public final class AgentLoop {
     switch (event) {
       case OrderReceived(Order order) -> take(order, now);
       case ManagerHeard _ -> controller.managerHeard();
-      case ServerChanged _ -> lookSoon = true;
+      case ServerChanged _ -> observeSoon = true;
       case TimePassed _ -> {}
-      case LookFinished(LocalFacts facts) -> {
-        looking = false;
+      case ObservationFinished(LocalFacts facts) -> {
+        observing = false;
         if (!tooEarly) {
-          goBy(facts, now, actions);
+          actOn(facts, now, actions);
         }
         tooEarly = false;
       }
@@ -135,7 +136,7 @@ public final class AgentLoop {
       kept = controller.lease();
       actions.addFirst(new KeepLease(kept));
     }
-    lookOrWait(now, actions);
+    observeOrWait(now, actions);
     return actions;
   }
 
@@ -155,10 +156,10 @@ public final class AgentLoop {
 
   private void take(Order order, MonoTime now) {
     controller.offer(order, now);
-    lookSoon = true;
+    observeSoon = true;
     if (!order.stamp().equals(newest)) {
       newest = order.stamp(); // a renewed lease alone is no reason to retry
-      retries.forgive();
+      retries.resetBackoff();
     }
   }
 
@@ -166,27 +167,27 @@ public final class AgentLoop {
    * Reports the facts before acting on them, so that the managers learn of a server's exit at once.
    * The report bears the time at which the observation began: the agent may have stalled since.
    */
-  private void goBy(LocalFacts facts, MonoTime now, List<AgentAction> actions) {
+  private void actOn(LocalFacts facts, MonoTime now, List<AgentAction> actions) {
     if (acting.isPresent()) {
       // An effect that takes minutes must not make the node look dead, so the agent keeps
       // reporting.
-      publish(controller.report(facts, lookBegan), actions);
-      lookAt = now.plus(pace.heartbeat());
+      publish(controller.report(facts, observationBegan), actions);
+      observeAt = now.plus(pace.heartbeat());
       return;
     }
     step = controller.next(facts, now);
-    AgentReport report = controller.report(retries.tell(step, facts), lookBegan);
-    boolean unchanged = published.filter(last -> !report.isNews(last)).isPresent();
+    AgentReport report = controller.report(retries.withCloneFailure(step, facts), observationBegan);
+    boolean unchanged = published.filter(last -> !report.differsFrom(last)).isPresent();
     publish(report, actions);
     if (step.equals(AS_ORDERED) && !isChangeAwaited(facts.server())) {
-      briskUntil = Optional.empty();
+      fastUntil = Optional.empty();
     }
-    isRelaxed = step.equals(AS_ORDERED) && hasDoneItsPart(facts.server(), now);
+    isRelaxed = step.equals(AS_ORDERED) && isServing(facts.server(), now);
     switch (step) {
       case NodeControllerResult.Remember(AgentMemory memory) ->
-          save(new Saving(memory, facts), now, actions);
+          save(new PendingSave(memory, facts), now, actions);
       case NodeControllerResult.Do(LocalEffect effect) when !retries.holdsBack(effect, now) ->
-          perform(new Acting(effect, facts), now, actions);
+          perform(new RunningEffect(effect, facts), now, actions);
       case NodeControllerResult.Rest _ when unchanged && isIdleStandby(facts.server(), now) ->
           rest(pace.heartbeat().plus(pace.heartbeat()), now);
       case NodeControllerResult.Do _, NodeControllerResult.Rest _ -> rest(pace.heartbeat(), now);
@@ -213,7 +214,7 @@ public final class AgentLoop {
   }
 
   /** Whether a server that is as ordered takes writes, or streams from a new primary. */
-  private boolean hasDoneItsPart(ObservedServer server, MonoTime now) {
+  private boolean isServing(ObservedServer server, MonoTime now) {
     if (server instanceof ObservedServer.Standby standby) {
       return standby.receiving() && newlyAttachedUntil.filter(now::isBefore).isPresent();
     }
@@ -225,7 +226,7 @@ public final class AgentLoop {
     boolean due =
         published
             .filter(last -> report.asked().since(last.asked()).compareTo(pace.heartbeat()) < 0)
-            .filter(last -> !report.isNews(last))
+            .filter(last -> !report.differsFrom(last))
             .isEmpty();
     if (due) {
       published = Optional.of(report);
@@ -238,49 +239,49 @@ public final class AgentLoop {
    * promise, crash, and start without it. It could then attach its standby to a primary that the
    * managers count as fenced.
    */
-  private void save(Saving next, MonoTime now, List<AgentAction> actions) {
-    beBrisk(now);
+  private void save(PendingSave next, MonoTime now, List<AgentAction> actions) {
+    pollFast(now);
     justAttached = false;
     actions.add(new Save(next.memory()));
     if (safeguards.isOn(SAVE_BEFORE_ACTING)) {
       saving = Optional.of(next);
     } else {
       controller.remembered(next.memory());
-      lookSoon = true;
+      observeSoon = true;
     }
   }
 
   private void saved(MonoTime now, List<AgentAction> actions) {
     if (saving.isPresent()) {
-      Saving done = saving.get();
+      PendingSave done = saving.get();
       saving = Optional.empty();
       controller.remembered(done.memory());
-      lookAgain(done.before(), now, actions);
+      observeAgain(done.before(), now, actions);
     }
   }
 
-  private void perform(Acting next, MonoTime now, List<AgentAction> actions) {
-    beBriskUnlessRepeated(next.effect(), now);
+  private void perform(RunningEffect next, MonoTime now, List<AgentAction> actions) {
+    pollFastUnlessRepeated(next.effect(), now);
     justAttached = next.effect() instanceof LocalEffect.Attach;
     if (justAttached) {
-      newlyAttachedUntil = briskUntil;
+      newlyAttachedUntil = fastUntil;
     }
     acting = Optional.of(next);
-    lookAt = now.plus(pace.heartbeat());
+    observeAt = now.plus(pace.heartbeat());
     actions.add(new Perform(next.effect()));
   }
 
   private void finished(boolean done, MonoTime now, List<AgentAction> actions) {
-    Acting ended = acting.orElseThrow();
+    RunningEffect ended = acting.orElseThrow();
     acting = Optional.empty();
-    tooEarly = looking;
+    tooEarly = observing;
     controller.performed(ended.effect(), ended.before());
     retries.note(ended.effect(), done, now);
-    beBriskUnlessRepeated(ended.effect(), now);
+    pollFastUnlessRepeated(ended.effect(), now);
     lastEffect = Optional.of(ended.effect());
     if (done && succeeded.filter(ended.effect()::equals).isEmpty()) {
       succeeded = Optional.of(ended.effect());
-      lookAgain(ended.before(), now, actions);
+      observeAgain(ended.before(), now, actions);
     } else {
       rest(pace.heartbeat(), now);
     }
@@ -291,61 +292,63 @@ public final class AgentLoop {
    * and the managers take the facts for the newer of the two. With old facts, a standby that has
    * just attached could be reported as detached, and count for a fence while it streams.
    */
-  private void lookAgain(LocalFacts before, MonoTime now, List<AgentAction> actions) {
+  private void observeAgain(LocalFacts before, MonoTime now, List<AgentAction> actions) {
     if (safeguards.isOn(OBSERVE_AFTER_CHANGE)) {
-      lookSoon = true;
+      observeSoon = true;
     } else {
-      goBy(before, now, actions);
+      actOn(before, now, actions);
     }
-  }
-
-  /** A commit or a checkpoint may wait for minutes. Frequent observations would starve a slow host. */
-  private void beBriskUnlessRepeated(LocalEffect effect, MonoTime now) {
-    if (lastEffect.filter(effect::equals).isEmpty()) {
-      beBrisk(now);
-    }
-  }
-
-  private void beBrisk(MonoTime now) {
-    briskUntil = Optional.of(now.plus(pace.briskFor()));
-    busyUntil = Optional.of(now.plus(pace.briskFor().multipliedBy(BUSY_FOR)));
   }
 
   /**
-   * Sets the time of the next observation. The pause is never longer than {@code longest}, so that a
-   * failing effect does not make the agent look dead.
+   * A commit or a checkpoint may wait for minutes. Frequent observations would starve a slow host.
+   */
+  private void pollFastUnlessRepeated(LocalEffect effect, MonoTime now) {
+    if (lastEffect.filter(effect::equals).isEmpty()) {
+      pollFast(now);
+    }
+  }
+
+  private void pollFast(MonoTime now) {
+    fastUntil = Optional.of(now.plus(pace.fastFor()));
+    busyUntil = Optional.of(now.plus(pace.fastFor().multipliedBy(BUSY_FOR)));
+  }
+
+  /**
+   * Sets the time of the next observation. The pause is never longer than {@code longest}, so that
+   * a failing effect does not make the agent look dead.
    */
   private void rest(Duration longest, MonoTime now) {
     succeeded = Optional.empty();
-    Duration shorter = isRelaxed ? pace.relaxed() : pace.brisk();
-    Duration usual = briskUntil.filter(now::isBefore).isPresent() ? shorter : longest;
+    Duration shorter = isRelaxed ? pace.relaxed() : pace.fast();
+    Duration usual = fastUntil.filter(now::isBefore).isPresent() ? shorter : longest;
     Duration pause =
         retries
             .untilNext(now)
             .map(retry -> retry.compareTo(longest) < 0 ? retry : longest)
             .orElse(usual);
-    lookAt = now.plus(pause);
+    observeAt = now.plus(pause);
   }
 
-  private void lookOrWait(MonoTime now, List<AgentAction> actions) {
+  private void observeOrWait(MonoTime now, List<AgentAction> actions) {
     if (acting.filter(a -> controller.isPointless(a.effect())).isPresent()) {
       actions.add(new GiveUp());
     }
     boolean isBlocked =
-        looking
+        observing
             || saving.isPresent()
             || acting.filter(a -> !LongRunningEffects.is(a.effect())).isPresent();
     if (isBlocked) {
       return;
     }
-    boolean soon = lookSoon && acting.isEmpty();
-    if (soon || !now.isBefore(lookAt)) {
-      lookSoon = lookSoon && !soon;
-      looking = true;
-      lookBegan = now;
-      actions.add(new Look());
+    boolean soon = observeSoon && acting.isEmpty();
+    if (soon || !now.isBefore(observeAt)) {
+      observeSoon = observeSoon && !soon;
+      observing = true;
+      observationBegan = now;
+      actions.add(new Observe());
     } else {
-      actions.add(new WakeAt(lookAt));
+      actions.add(new WakeAt(observeAt));
     }
   }
 }

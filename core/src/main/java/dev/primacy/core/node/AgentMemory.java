@@ -1,24 +1,25 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.order.OrderStamp;
-import dev.primacy.core.order.Order;
-import dev.primacy.core.order.Goal;
-import dev.primacy.core.order.RecordCopy;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.RecoveryGeneration;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.Order;
+import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.order.RecordCopy;
 import java.util.OptionalLong;
 
 /**
  * The agent's persistent state. The agent writes it to its state file, with fsync, before it
  * answers. The epoch of {@code accepted} is its promise to take part in no older epoch.
  *
- * @param born whether the agent has enrolled; before that it is no evidence, and obeys only
+ * @param enrolled whether the agent has enrolled; before that it is no evidence, and obeys only
  *     {@link Goal.Enrol}
  * @param accepted the stamp of the newest order that was accepted
  * @param goal the goal of that order
- * @param birth the log index learned when the agent enrolled; it obeys no order issued up to there
- * @param forgotten the highest grant number known when the data was last wiped, cloned or rewound;
- *     the node is evidence for no grant up to it
+ * @param enrolmentIndex the log index learned when the agent enrolled; it obeys no order issued up
+ *     to there
+ * @param highestVoidGrant the highest grant number known when the data was last wiped, cloned or
+ *     rewound; the node is evidence for no grant up to it
  * @param rebuilt the number of the last rebuild order that was completed
  * @param attempted the newest epoch in which a promotion was begun; an epoch never sees a second
  *     one
@@ -28,37 +29,37 @@ import java.util.OptionalLong;
  * @param record the cluster's record on which the accepted order was based
  */
 public record AgentMemory(
-    boolean born,
+    boolean enrolled,
     OrderStamp accepted,
     Goal goal,
-    long birth,
-    long forgotten,
+    long enrolmentIndex,
+    long highestVoidGrant,
     long rebuilt,
     Epoch attempted,
     long token,
     long previousToken,
     RecordCopy record) {
 
-  public static final AgentMemory NEWBORN =
+  public static final AgentMemory UNENROLLED =
       new AgentMemory(false, OrderStamp.NONE, new Goal.Detached(), 0, 0, 0, Epoch.NONE, 0, 0);
 
   /** A memory without a copy of the cluster's record. */
   public AgentMemory(
-      boolean born,
+      boolean enrolled,
       OrderStamp accepted,
       Goal goal,
-      long birth,
-      long forgotten,
+      long enrolmentIndex,
+      long highestVoidGrant,
       long rebuilt,
       Epoch attempted,
       long token,
       long previousToken) {
     this(
-        born,
+        enrolled,
         accepted,
         goal,
-        birth,
-        forgotten,
+        enrolmentIndex,
+        highestVoidGrant,
         rebuilt,
         attempted,
         token,
@@ -69,17 +70,17 @@ public record AgentMemory(
   /**
    * Whether the node still holds every byte that it acknowledged under the grant of this number.
    */
-  public boolean vouchesFor(long admission) {
-    return born && admission > forgotten;
+  public boolean isEvidenceFor(long grant) {
+    return enrolled && grant > highestVoidGrant;
   }
 
   AgentMemory accepting(Order order) {
     return new AgentMemory(
-        born,
+        enrolled,
         order.stamp(),
         order.goal(),
-        birth,
-        forgotten,
+        enrolmentIndex,
+        highestVoidGrant,
         rebuilt,
         attempted,
         token,
@@ -91,13 +92,13 @@ public record AgentMemory(
    * The same memory, but bound to refuse every generation older than {@code generation}. It
    * contains no promised epoch of that generation yet.
    */
-  AgentMemory pledgedTo(RecoveryGeneration generation) {
+  AgentMemory promisedTo(RecoveryGeneration generation) {
     return new AgentMemory(
-        born,
+        enrolled,
         new OrderStamp(generation, Epoch.NONE, 0, accepted.index()),
         goal,
-        birth,
-        forgotten,
+        enrolmentIndex,
+        highestVoidGrant,
         rebuilt,
         attempted,
         token,
@@ -109,7 +110,7 @@ public record AgentMemory(
    * @param attempted the newest epoch in which the node may have been promoted before the agent
    *     lost its memory
    */
-  static AgentMemory enrolled(Order order, Goal.Enrol goal, long token, Epoch attempted) {
+  static AgentMemory afterEnrolment(Order order, Goal.Enrol goal, long token, Epoch attempted) {
     return new AgentMemory(
         true,
         order.stamp(),
@@ -125,7 +126,16 @@ public record AgentMemory(
 
   AgentMemory attempting(Epoch epoch) {
     return new AgentMemory(
-        born, accepted, goal, birth, forgotten, rebuilt, epoch, token, previousToken, record);
+        enrolled,
+        accepted,
+        goal,
+        enrolmentIndex,
+        highestVoidGrant,
+        rebuilt,
+        epoch,
+        token,
+        previousToken,
+        record);
   }
 
   /**
@@ -133,25 +143,34 @@ public record AgentMemory(
    *
    * @param present the token that the data directory has now; empty if there are no data
    */
-  AgentMemory branding(OptionalLong present, long next) {
-    return forgetting(forgotten, present, next);
+  AgentMemory withNextToken(OptionalLong present, long next) {
+    return voidingGrants(highestVoidGrant, present, next);
   }
 
-  /** Like {@link #branding}, and is no longer evidence for grants up to {@code highest}. */
-  AgentMemory forgetting(long highest, OptionalLong present, long next) {
+  /** Like {@link #withNextToken}, and is no longer evidence for grants up to {@code highest}. */
+  AgentMemory voidingGrants(long highest, OptionalLong present, long next) {
     // If an earlier token was never written, the data still have the one before it.
     long kept = present.isPresent() && owns(present.getAsLong()) ? present.getAsLong() : token;
     return new AgentMemory(
-        born, accepted, goal, birth, highest, rebuilt, attempted, next, kept, record);
+        enrolled, accepted, goal, enrolmentIndex, highest, rebuilt, attempted, next, kept, record);
   }
 
   AgentMemory rebuiltBy(long order) {
     return new AgentMemory(
-        born, accepted, goal, birth, forgotten, order, attempted, token, previousToken, record);
+        enrolled,
+        accepted,
+        goal,
+        enrolmentIndex,
+        highestVoidGrant,
+        order,
+        attempted,
+        token,
+        previousToken,
+        record);
   }
 
   /** Whether a data directory that carries this token belongs to this memory. */
-  boolean owns(long brand) {
-    return brand == token || brand == previousToken;
+  boolean owns(long dataToken) {
+    return dataToken == token || dataToken == previousToken;
   }
 }

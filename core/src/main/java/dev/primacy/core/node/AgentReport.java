@@ -1,12 +1,12 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.order.Incarnation;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.id.RecoveryGeneration;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.time.MonoTime;
 
 /**
@@ -47,7 +47,7 @@ public record AgentReport(
   public boolean hasJustEnrolled(ClusterState state) {
     return memory.goal() instanceof Goal.Enrol
         && hasPromised(state)
-        && memory.birth() == state.revision();
+        && memory.enrolmentIndex() == state.revision();
   }
 
   /**
@@ -55,7 +55,7 @@ public record AgentReport(
    * lost.
    */
   public boolean knowsOfAPrimary() {
-    return memory.born()
+    return memory.enrolled()
         && !(promised().equals(Epoch.NONE)
             && memory.accepted().generation().equals(RecoveryGeneration.FIRST));
   }
@@ -74,13 +74,13 @@ public record AgentReport(
    * later.
    */
   public boolean obeys(Epoch epoch, long index) {
-    return memory.born()
+    return memory.enrolled()
         && memory.accepted().epoch().equals(epoch)
         && memory.accepted().index() >= index;
   }
 
   /** Whether this report differs from {@code earlier} in more than the time. */
-  public boolean isNews(AgentReport earlier) {
+  public boolean differsFrom(AgentReport earlier) {
     return !timelessAt(earlier.asked).equals(earlier.timelessAt(earlier.asked));
   }
 

@@ -1,9 +1,9 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.ObservedServer.Primary;
 import dev.primacy.core.node.ObservedServer.Unresponsive;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.Optional;
@@ -18,15 +18,15 @@ import java.util.Optional;
 final class IsolationTimer {
 
   /**
-   * The longest time that counts between two observations of the server. After a longer gap the agent
-   * itself did not run, and could have heard no one.
+   * The longest time that counts between two observations of the server. After a longer gap the
+   * agent itself did not run, and could have heard no one.
    */
   private static final Duration LONGEST_STEP = Duration.ofSeconds(1);
 
   private Duration lasting = Duration.ZERO;
-  private Optional<MonoTime> lookedAt = Optional.empty();
+  private Optional<MonoTime> observedAt = Optional.empty();
   // After a mere promise, a node goes on as before, so its last goal as primary still applies.
-  private Optional<Goal.BePrimary> lead = Optional.empty();
+  private Optional<Goal.BePrimary> primaryGoal = Optional.empty();
 
   /** Starts the measurement again, because a manager answered. */
   void end() {
@@ -35,30 +35,31 @@ final class IsolationTimer {
 
   /** Takes one observation of the server into account, and returns whether the server must stop. */
   boolean endsReads(Goal goal, ObservedServer server, MonoTime now) {
-    lead = leadUnder(goal);
-    Duration step = lookedAt.map(now::since).orElse(Duration.ZERO);
-    lookedAt = Optional.of(now);
+    primaryGoal = primaryGoalUnder(goal);
+    Duration step = observedAt.map(now::since).orElse(Duration.ZERO);
+    observedAt = Optional.of(now);
     if (server instanceof Unresponsive) {
       return false; // it may still serve clients, and its standbys are unknown
     }
     boolean alone =
         server instanceof Primary primary
-            && lead.filter(terms -> lacksStandbys(terms.rule(), primary)).isPresent();
+            && primaryGoal.filter(terms -> lacksStandbys(terms.rule(), primary)).isPresent();
     lasting =
         alone
             ? lasting.plus(step.compareTo(LONGEST_STEP) < 0 ? step : LONGEST_STEP)
             : Duration.ZERO;
     return alone
-        && lead.flatMap(Goal.BePrimary::isolationLimit)
+        && primaryGoal
+            .flatMap(Goal.BePrimary::isolationLimit)
             .filter(limit -> lasting.compareTo(limit) >= 0)
             .isPresent();
   }
 
-  private Optional<Goal.BePrimary> leadUnder(Goal goal) {
+  private Optional<Goal.BePrimary> primaryGoalUnder(Goal goal) {
     return switch (goal) {
       case Goal.BePrimary terms -> Optional.of(terms);
       case Goal.PrepareSwitchover(Goal.BePrimary terms, _) -> Optional.of(terms);
-      case Goal.Pledged _ -> lead;
+      case Goal.PromiseOnly _ -> primaryGoal;
       case Goal.Enrol _,
           Goal.Bootstrap _,
           Goal.BeStandby _,

@@ -2,8 +2,8 @@ package dev.primacy.core.node;
 
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Timeline;
 
 /**

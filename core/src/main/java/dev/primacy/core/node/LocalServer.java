@@ -2,8 +2,8 @@ package dev.primacy.core.node;
 
 /**
  * The local PostgreSQL server, as the agent observes and changes it. One thread does both, but
- * observations go on while one of the {@link LongRunningEffects} runs. The real server and the simulated
- * one pass the same contract test.
+ * observations go on while one of the {@link LongRunningEffects} runs. The real server and the
+ * simulated one pass the same contract test.
  */
 public interface LocalServer {
 
@@ -11,13 +11,13 @@ public interface LocalServer {
    * Observes the server. It never blocks longer than its own short timeout, and does not throw when
    * the server is in trouble.
    */
-  LocalFacts look();
+  LocalFacts observe();
 
   /**
    * Makes one attempt with a deadline.
    *
    * @return whether the effect is known to be done; otherwise (refused, failed, unknown) the next
-   *     {@link #look()} shows the result
+   *     {@link #observe()} shows the result
    */
   boolean perform(LocalEffect effect);
 

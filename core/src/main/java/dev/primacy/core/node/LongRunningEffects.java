@@ -1,6 +1,5 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Checkpoint;
 import dev.primacy.core.node.LocalEffect.Clone;
@@ -13,14 +12,15 @@ import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.LocalEffect.StopCleanly;
 import dev.primacy.core.node.LocalEffect.WriteMarker;
+import dev.primacy.core.order.Goal;
 
 /**
  * Tells which effects may take long. While one runs, the agent goes on observing and reporting. It
  * gives the effect up if a newer order has made it pointless.
  *
- * <p>A detachment is not one of them. An observation in the middle of it could find no WAL receiver,
- * although PostgreSQL starts one a moment later. The standby would then wrongly count as a failover
- * candidate.
+ * <p>A detachment is not one of them. An observation in the middle of it could find no WAL
+ * receiver, although PostgreSQL starts one a moment later. The standby would then wrongly count as
+ * a failover candidate.
  */
 public final class LongRunningEffects {
 
@@ -38,9 +38,10 @@ public final class LongRunningEffects {
   static boolean serves(LocalEffect effect, Goal goal) {
     return switch (effect) {
       case Promote promote ->
-          (goal instanceof Goal.BePrimary lead && lead.timeline().equals(promote.timeline()))
+          (goal instanceof Goal.BePrimary primaryGoal
+                  && primaryGoal.timeline().equals(promote.timeline()))
               || (goal instanceof Goal.PrepareSwitchover prepare
-                  && prepare.lead().timeline().equals(promote.timeline()));
+                  && prepare.primaryGoal().timeline().equals(promote.timeline()));
       case Clone clone -> isWanted(clone.token(), clone.source(), goal);
       case Rewind rewind -> isWanted(rewind.token(), rewind.source(), goal);
       // The server goes on starting by itself, so nothing is lost by not waiting for it.

@@ -1,19 +1,15 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.order.Order;
-import dev.primacy.core.order.Incarnation;
-import dev.primacy.core.order.Lease;
-import dev.primacy.core.order.Goal;
 import static dev.primacy.core.safeguard.Safeguard.ORDER_NEEDS_PROVEN_LEADER;
 import static dev.primacy.core.safeguard.Safeguard.REFUSE_OLDER_ORDERS;
 import static dev.primacy.core.safeguard.Safeguard.REFUSE_ORDERS_BEFORE_ENROLMENT;
 import static dev.primacy.core.safeguard.Safeguard.STOP_AT_LEASE_EXPIRY;
 import static dev.primacy.core.safeguard.Safeguard.WAIT_FOR_DATA_DIRECTORY;
 
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Promote;
@@ -31,6 +27,10 @@ import dev.primacy.core.node.ObservedServer.Primary;
 import dev.primacy.core.node.ObservedServer.Standby;
 import dev.primacy.core.node.ObservedServer.Unresponsive;
 import dev.primacy.core.node.ObservedServer.Unusable;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.Incarnation;
+import dev.primacy.core.order.Lease;
+import dev.primacy.core.order.Order;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
@@ -42,8 +42,8 @@ import java.util.Optional;
  * The agent's decision logic, without any I/O. It derives the next step from the agent's promises,
  * the node's goal and the state of the server.
  *
- * <p>{@link AgentLoop} calls {@link #offer} with each order and {@link #next} with each observation of the
- * server, and has the resulting step carried out. Not thread-safe: one thread owns it.
+ * <p>{@link AgentLoop} calls {@link #offer} with each order and {@link #next} with each observation
+ * of the server, and has the resulting step carried out. Not thread-safe: one thread owns it.
  */
 public final class NodeController {
 
@@ -60,7 +60,7 @@ public final class NodeController {
 
   private final NodeId node;
   private final NodeSettings settings;
-  private final long agentLife;
+  private final long agentIncarnation;
   private final Safeguards safeguards;
   private final Duration dataPatience;
 
@@ -78,7 +78,7 @@ public final class NodeController {
   private Epoch aboutToPromote = Epoch.NONE;
 
   // Since when the data directory that belongs to the memory has been missing.
-  private Optional<MonoTime> missedSince = Optional.empty();
+  private Optional<MonoTime> dataMissingSince = Optional.empty();
   private final IsolationTimer isolation = new IsolationTimer();
   // Whether the commit of the epoch marker was begun. It may wait long for synchronous standbys, so
   // the agent begins it once, reports, and then begins it again.
@@ -94,8 +94,8 @@ public final class NodeController {
       NodeSettings settings,
       AgentMemory memory,
       Optional<Lease> lease,
-      long agentLife) {
-    this(node, settings, memory, lease, agentLife, DATA_PATIENCE, Safeguards.ALL);
+      long agentIncarnation) {
+    this(node, settings, memory, lease, agentIncarnation, DATA_PATIENCE, Safeguards.ALL);
   }
 
   /**
@@ -108,15 +108,15 @@ public final class NodeController {
       NodeSettings settings,
       AgentMemory memory,
       Optional<Lease> lease,
-      long agentLife,
+      long agentIncarnation,
       Duration dataPatience,
       Safeguards safeguards) {
     this.node = node;
     this.settings = settings;
     this.memory = memory;
     this.lease = lease;
-    this.agentLife = agentLife;
-    this.proofs = new LeadershipProofs(agentLife);
+    this.agentIncarnation = agentIncarnation;
+    this.proofs = new LeadershipProofs(agentIncarnation);
     this.dataPatience = dataPatience;
     this.safeguards = safeguards;
   }
@@ -154,24 +154,24 @@ public final class NodeController {
   }
 
   private boolean isNewer(Lease granted) {
-    return granted.agent() == agentLife
+    return granted.agent() == agentIncarnation
         && lease.filter(l -> granted.asked().since(l.asked()).isNegative()).isEmpty();
   }
 
   /** The report that belongs to the facts that {@link #next} was last given. */
   public AgentReport report(LocalFacts facts, MonoTime now) {
-    LocalFacts told = isAwaitingData(now) ? facts.with(DATA_MISSED) : facts;
-    return new AgentReport(node, settings, incarnation(facts), memory, told, now);
+    LocalFacts reported = isAwaitingData(now) ? facts.with(DATA_MISSED) : facts;
+    return new AgentReport(node, settings, incarnation(facts), memory, reported, now);
   }
 
   /**
    * Notes since when the data is missing. Missing data is not destroyed: a volume may be mounted
    * late.
    */
-  private void missData(LocalFacts facts, MonoTime now) {
-    missedSince =
-        memory.born() && isNotOurData(facts)
-            ? Optional.of(missedSince.orElse(now))
+  private void trackMissingData(LocalFacts facts, MonoTime now) {
+    dataMissingSince =
+        memory.enrolled() && isNotOurData(facts)
+            ? Optional.of(dataMissingSince.orElse(now))
             : Optional.empty();
   }
 
@@ -181,7 +181,9 @@ public final class NodeController {
    */
   private boolean isAwaitingData(MonoTime now) {
     return safeguards.isOn(WAIT_FOR_DATA_DIRECTORY)
-        && missedSince.filter(since -> now.since(since).compareTo(dataPatience) < 0).isPresent();
+        && dataMissingSince
+            .filter(since -> now.since(since).compareTo(dataPatience) < 0)
+            .isPresent();
   }
 
   /**
@@ -197,17 +199,17 @@ public final class NodeController {
     if (hasOutlivedLease(facts, now)) {
       return new Do(new Stop()); // first of all: a failover may rely on the expired lease
     }
-    missData(facts, now);
-    boolean exchanged = missedSince.isPresent() && StepContext.hasData(facts);
+    trackMissingData(facts, now);
+    boolean exchanged = dataMissingSince.isPresent() && StepContext.hasData(facts);
     if (exchanged && !isAwaitingData(now)) {
-      return new Remember(AgentMemory.NEWBORN); // the data or the state file was exchanged
+      return new Remember(AgentMemory.UNENROLLED); // the data or the state file was exchanged
     }
     Optional<AgentMemory> accepted = acceptOffer(facts);
     if (accepted.isPresent()) {
       return new Remember(accepted.get());
     }
-    if (!memory.born()) {
-      return new Rest(Why.NEWBORN);
+    if (!memory.enrolled()) {
+      return new Rest(Why.NOT_ENROLLED);
     }
     if (isAwaitingData(now)) {
       // A server may have been started on other data meanwhile. No client may write to it.
@@ -216,26 +218,26 @@ public final class NodeController {
     if (isolation.endsReads(memory.goal(), facts.server(), now)) {
       return new Do(new StopCleanly());
     }
-    NodeControllerResult step = towards(memory.goal(), situation(facts, now));
+    NodeControllerResult step = towards(memory.goal(), stepContext(facts, now));
     markerBegun = markerBegun && !(step instanceof Rest);
     return step;
   }
 
   private static NodeControllerResult towards(Goal goal, StepContext now) {
     return switch (goal) {
-      case Goal.Enrol _, Goal.Pledged _ -> new Rest(Why.AS_ORDERED);
-      case Goal.Bootstrap found -> PrimarySteps.found(found, now);
-      case Goal.BePrimary lead -> PrimarySteps.lead(lead, now);
+      case Goal.Enrol _, Goal.PromiseOnly _ -> new Rest(Why.AS_ORDERED);
+      case Goal.Bootstrap bootstrap -> PrimarySteps.bootstrap(bootstrap, now);
+      case Goal.BePrimary primaryGoal -> PrimarySteps.bePrimary(primaryGoal, now);
       case Goal.PrepareSwitchover prepare -> PrimarySteps.prepare(prepare, now);
-      case Goal.StopPrimary _ -> PrimarySteps.retire(now);
-      case Goal.BeStandby stand -> StandbySteps.stand(stand, now);
+      case Goal.StopPrimary _ -> PrimarySteps.stopPrimary(now);
+      case Goal.BeStandby beStandby -> StandbySteps.beStandby(beStandby, now);
       case Goal.Detached _ -> StandbySteps.detached(now);
       case Goal.Stopped _ -> StandbySteps.stopped(now);
       case Goal.Rebuild rebuild -> StandbySteps.rebuild(rebuild, now);
     };
   }
 
-  private StepContext situation(LocalFacts facts, MonoTime now) {
+  private StepContext stepContext(LocalFacts facts, MonoTime now) {
     return new StepContext(
         node,
         memory,
@@ -265,7 +267,7 @@ public final class NodeController {
     boolean over = lease.filter(l -> l.isOver(now)).isPresent();
     boolean idle =
         switch (facts.server()) {
-          case Primary p -> lead().filter(g -> asksSomebody(g, p)).isPresent();
+          case Primary p -> primaryGoal().filter(g -> hasLoadedSyncRule(g, p)).isPresent();
           case Down(boolean attached, _) -> over && !attached;
           case Standby _, Absent _, Unusable _ -> over;
           case Unresponsive _ -> false;
@@ -275,19 +277,19 @@ public final class NodeController {
     }
   }
 
-  private static boolean asksSomebody(Goal.BePrimary goal, Primary primary) {
+  private static boolean hasLoadedSyncRule(Goal.BePrimary goal, Primary primary) {
     return !goal.rule().isAsync() && primary.hasLoaded(goal.number());
   }
 
-  private Optional<Goal.BePrimary> lead() {
+  private Optional<Goal.BePrimary> primaryGoal() {
     return switch (memory.goal()) {
-      case Goal.BePrimary lead -> Optional.of(lead);
-      case Goal.PrepareSwitchover prepare -> Optional.of(prepare.lead());
+      case Goal.BePrimary primaryGoal -> Optional.of(primaryGoal);
+      case Goal.PrepareSwitchover prepare -> Optional.of(prepare.primaryGoal());
       case Goal.Enrol _,
           Goal.Bootstrap _,
           Goal.BeStandby _,
           Goal.Detached _,
-          Goal.Pledged _,
+          Goal.PromiseOnly _,
           Goal.StopPrimary _,
           Goal.Stopped _,
           Goal.Rebuild _ ->
@@ -306,7 +308,7 @@ public final class NodeController {
     boolean over =
         lease
             .map(l -> l.isOver(now))
-            .orElseGet(() -> lead().filter(Goal.BePrimary::leased).isPresent());
+            .orElseGet(() -> primaryGoal().filter(Goal.BePrimary::leased).isPresent());
     return over
         && safeguards.isOn(STOP_AT_LEASE_EXPIRY)
         && switch (facts.server()) {
@@ -319,11 +321,12 @@ public final class NodeController {
 
   /** Takes over a memory that is on disk now. */
   public void remembered(AgentMemory durable) {
-    boolean sameBirth = memory.birth() == durable.birth();
+    boolean sameEnrolment = memory.enrolmentIndex() == durable.enrolmentIndex();
     // An earlier process may have carried out an earlier decision. The state file does not show
     // that if the host was restored from an image since.
-    boolean chosenSince = lead().filter(goal -> proofs.beganBefore(goal.decision())).isPresent();
-    if (sameBirth && chosenSince && memory.attempted().isBefore(durable.attempted())) {
+    boolean chosenSince =
+        primaryGoal().filter(goal -> proofs.beganBefore(goal.decision())).isPresent();
+    if (sameEnrolment && chosenSince && memory.attempted().isBefore(durable.attempted())) {
       aboutToPromote = durable.attempted();
     }
     memory = durable;
@@ -345,7 +348,7 @@ public final class NodeController {
   /** Whether a newer order than the accepted one makes this effect pointless. */
   public boolean isPointless(LocalEffect effect) {
     return offered
-        .filter(order -> memory.accepted().isBefore(order.stamp()) && !order.isPledge())
+        .filter(order -> memory.accepted().isBefore(order.stamp()) && !order.isGenerationPromise())
         .filter(order -> !LongRunningEffects.serves(effect, order.goal()))
         .isPresent();
   }
@@ -364,7 +367,7 @@ public final class NodeController {
   }
 
   private Incarnation incarnation(LocalFacts facts) {
-    return new Incarnation(agentLife, facts.incarnation());
+    return new Incarnation(agentIncarnation, facts.incarnation());
   }
 
   /**
@@ -388,25 +391,27 @@ public final class NodeController {
       return Optional.empty();
     }
     Order order = offered.get();
-    if (order.isPledge()) {
+    if (order.isGenerationPromise()) {
       RecoveryGeneration generation = order.stamp().generation();
-      return memory.born() && memory.accepted().generation().isBefore(generation)
-          ? Optional.of(memory.pledgedTo(generation))
+      return memory.enrolled() && memory.accepted().generation().isBefore(generation)
+          ? Optional.of(memory.promisedTo(generation))
           : Optional.empty();
     }
     if (order.goal() instanceof Goal.Enrol goal) {
       // Compare log indexes, not goals: an agent on a restored host may get the same goal once
       // more.
-      boolean bornBy = memory.born() && memory.birth() >= order.stamp().index();
-      return isProven(facts) && !bornBy
+      boolean alreadyEnrolled =
+          memory.enrolled() && memory.enrolmentIndex() >= order.stamp().index();
+      return isProven(facts) && !alreadyEnrolled
           ? Optional.of(enrolled(order, goal, facts))
           : Optional.empty();
     }
     boolean known = order.stamp().equals(memory.accepted()) && order.goal().equals(memory.goal());
     boolean older =
         safeguards.isOn(REFUSE_OLDER_ORDERS) && order.stamp().isBefore(memory.accepted());
-    boolean unborn = !memory.born() || order.stamp().index() <= memory.birth();
-    if (known || older || (unborn && safeguards.isOn(REFUSE_ORDERS_BEFORE_ENROLMENT))) {
+    boolean beforeEnrolment =
+        !memory.enrolled() || order.stamp().index() <= memory.enrolmentIndex();
+    if (known || older || (beforeEnrolment && safeguards.isOn(REFUSE_ORDERS_BEFORE_ENROLMENT))) {
       return Optional.empty();
     }
     return Optional.of(memory.accepting(order));
@@ -417,7 +422,7 @@ public final class NodeController {
     // is never promoted in that epoch.
     Epoch attempted =
         safeguards.isOn(REFUSE_ORDERS_BEFORE_ENROLMENT) ? order.stamp().epoch() : Epoch.NONE;
-    return AgentMemory.enrolled(order, goal, facts.token().orElse(0), attempted);
+    return AgentMemory.afterEnrolment(order, goal, facts.token().orElse(0), attempted);
   }
 
   /**
@@ -428,22 +433,22 @@ public final class NodeController {
     // Only messages that are late or about to come name another incarnation than the present one.
     private static final int KEPT = 8;
 
-    private final long agentLife;
+    private final long agentIncarnation;
     private final List<Incarnation> proven = new ArrayList<>();
     private long firstIndex = Long.MAX_VALUE;
 
-    LeadershipProofs(long agentLife) {
-      this.agentLife = agentLife;
+    LeadershipProofs(long agentIncarnation) {
+      this.agentIncarnation = agentIncarnation;
     }
 
     void note(Order order) {
       order
           .provenFor()
-          .filter(life -> life.agent() == agentLife)
-          .ifPresent(life -> {
+          .filter(incarnation -> incarnation.agent() == agentIncarnation)
+          .ifPresent(incarnation -> {
             firstIndex = Math.min(firstIndex, order.stamp().index());
-            if (!covers(life)) {
-              proven.addLast(life);
+            if (!covers(incarnation)) {
+              proven.addLast(incarnation);
             }
             if (proven.size() > KEPT) {
               proven.removeFirst();

@@ -18,7 +18,7 @@ public sealed interface NodeControllerResult {
   /** Why the agent does nothing. */
   enum Why {
     AS_ORDERED,
-    NEWBORN,
+    NOT_ENROLLED,
     NO_DATA,
     UNUSABLE_DATA,
     FOREIGN_DATA,

@@ -1,10 +1,10 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
-import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.wal.Timeline;
 import java.util.List;
 import java.util.Optional;
@@ -161,7 +161,7 @@ public sealed interface ObservedServer {
     /**
      * Whether a client that is not a PostgreSQL server acknowledges WAL under this grant's name.
      */
-    public boolean hasStranger(SyncStandbyGrant grant) {
+    public boolean hasNonServerClient(SyncStandbyGrant grant) {
       return walsenders(grant.applicationName()).anyMatch(w -> !w.isServer());
     }
 

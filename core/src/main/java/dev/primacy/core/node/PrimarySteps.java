@@ -1,12 +1,11 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.order.Goal;
 import static dev.primacy.core.safeguard.Safeguard.ASYNC_RULE_NEEDS_LEASE;
 import static dev.primacy.core.safeguard.Safeguard.PROMOTE_NEEDS_CHOSEN_POSITION;
 import static dev.primacy.core.safeguard.Safeguard.PROMOTE_ONCE_PER_EPOCH;
 import static dev.primacy.core.safeguard.Safeguard.RULE_BEFORE_MARKER;
 
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.LoadRule;
@@ -24,23 +23,24 @@ import dev.primacy.core.node.ObservedServer.Primary;
 import dev.primacy.core.node.ObservedServer.Standby;
 import dev.primacy.core.node.ObservedServer.Unresponsive;
 import dev.primacy.core.node.ObservedServer.Unusable;
+import dev.primacy.core.order.Goal;
 
 /** Decides the next step of a node that is to become, stay or stop being primary. */
 final class PrimarySteps {
 
   private PrimarySteps() {}
 
-  static NodeControllerResult found(Goal.Bootstrap goal, StepContext now) {
-    if (now.memory().token() != goal.token()) {
-      return now.hasData()
+  static NodeControllerResult bootstrap(Goal.Bootstrap goal, StepContext context) {
+    if (context.memory().token() != goal.token()) {
+      return context.hasData()
           ? new Rest(Why.FOREIGN_DATA)
-          : new Remember(now.memory().branding(now.facts().token(), goal.token()));
+          : new Remember(context.memory().withNextToken(context.facts().token(), goal.token()));
     }
-    return switch (now.server()) {
+    return switch (context.server()) {
       case Down(boolean attached, _) when attached -> new Do(new Stop());
       // A host that was restored to its state during the bootstrap would otherwise start as a
       // primary, and write WAL that no other node has.
-      case Absent _, Down _, Standby _ when !now.proven() -> new Rest(Why.LEADER_UNPROVEN);
+      case Absent _, Down _, Standby _ when !context.proven() -> new Rest(Why.LEADER_UNPROVEN);
       case Absent _, Down _ -> new Do(new CreateDatabaseCluster(goal.token()));
       // The server was restarted as a standby before it became the confirmed primary. No order
       // would promote it, so it is stopped and started as a primary again.
@@ -51,21 +51,21 @@ final class PrimarySteps {
     };
   }
 
-  static NodeControllerResult lead(Goal.BePrimary goal, StepContext now) {
+  static NodeControllerResult bePrimary(Goal.BePrimary goal, StepContext context) {
     // An interrupted promotion may have sent WAL of the new timeline to a standby. A second one
     // could write different WAL under the same number and ID (I15), so it needs a new epoch.
     boolean mayPromote =
-        goal.origin() == Reign.Origin.PROMOTED
-            && (now.memory().attempted().isBefore(goal.epoch())
-                || now.aboutToPromote().equals(goal.epoch())
-                || now.safeguards().isOff(PROMOTE_ONCE_PER_EPOCH));
-    return switch (now.server()) {
-      case Primary p when isAsChosen(p, goal) -> serve(goal, p, now);
+        goal.origin() == PrimaryEpoch.Origin.PROMOTED
+            && (context.memory().attempted().isBefore(goal.epoch())
+                || context.aboutToPromote().equals(goal.epoch())
+                || context.safeguards().isOff(PROMOTE_ONCE_PER_EPOCH));
+    return switch (context.server()) {
+      case Primary p when isAsChosen(p, goal) -> serve(goal, p, context);
       case Primary _ -> new Do(new Stop());
-      case Standby s when mayPromote -> promote(goal, s, now);
+      case Standby s when mayPromote -> promote(goal, s, context);
       case Standby _
-          when goal.origin() == Reign.Origin.PROMOTED
-              && goal.epoch().equals(now.memory().attempted()) ->
+          when goal.origin() == PrimaryEpoch.Origin.PROMOTED
+              && goal.epoch().equals(context.memory().attempted()) ->
           new Do(new Stop());
       case Standby _ -> new Rest(Why.NOT_PRIMARY_ANY_MORE);
       case Down(boolean attached, _) when attached -> new Do(new Stop());
@@ -90,40 +90,41 @@ final class PrimarySteps {
    * epochs, because the marker shows that W standbys of the new rule hold all earlier WAL. A marker
    * that was acknowledged under an older rule does not show that.
    */
-  private static NodeControllerResult serve(Goal.BePrimary goal, Primary primary, StepContext now) {
+  private static NodeControllerResult serve(
+      Goal.BePrimary goal, Primary primary, StepContext context) {
     boolean asLoaded =
         primary.hasLoaded(goal.number())
             && primary.standbyNames().equals(goal.rule().standbyNames());
     boolean marked = !primary.marker().isBefore(goal.epoch());
-    if (!asLoaded && (now.safeguards().isOn(RULE_BEFORE_MARKER) || marked)) {
-      if (lacksLease(goal, now)) {
+    if (!asLoaded && (context.safeguards().isOn(RULE_BEFORE_MARKER) || marked)) {
+      if (lacksLease(goal, context)) {
         return new Rest(Why.NO_LEASE);
       }
       return new Do(new LoadRule(goal.number(), goal.rule()));
     }
-    if (!marked && !now.markerBegun()) {
-      return new Do(new WriteMarker(goal.epoch(), now.node(), goal.decision()));
+    if (!marked && !context.markerBegun()) {
+      return new Do(new WriteMarker(goal.epoch(), context.node(), goal.decision()));
     }
     return new Rest(marked ? Why.AS_ORDERED : Why.MARKER_UNACKNOWLEDGED);
   }
 
-  static NodeControllerResult prepare(Goal.PrepareSwitchover goal, StepContext now) {
-    NodeControllerResult asPrimary = lead(goal.lead(), now);
+  static NodeControllerResult prepare(Goal.PrepareSwitchover goal, StepContext context) {
+    NodeControllerResult asPrimary = bePrimary(goal.primaryGoal(), context);
     boolean due =
-        now.server() instanceof Primary p
+        context.server() instanceof Primary p
             && p.checkpointed() < goal.checkpoint()
             && asPrimary.equals(new Rest(Why.AS_ORDERED));
     return due ? new Do(new LocalEffect.Checkpoint(goal.checkpoint())) : asPrimary;
   }
 
   /** Stops the primary cleanly, however long that takes. {@link Goal.Stopped} is the fast way. */
-  static NodeControllerResult retire(StepContext now) {
-    return switch (now.server()) {
+  static NodeControllerResult stopPrimary(StepContext context) {
+    return switch (context.server()) {
       case Primary _ -> new Do(new LocalEffect.StopCleanly());
       case Down(boolean attached, _) when attached -> new Rest(Why.NO_ANSWER);
       case Down _, Standby _ -> new Rest(Why.AS_ORDERED);
       // A signal also reaches a server that is too busy to answer.
-      case Unresponsive _ when now.facts().shutdown().isEmpty() ->
+      case Unresponsive _ when context.facts().shutdown().isEmpty() ->
           new Do(new LocalEffect.StopCleanly());
       case Unresponsive _ -> new Rest(Why.NO_ANSWER);
       case Absent _ -> new Rest(Why.NO_DATA);
@@ -135,19 +136,19 @@ final class PrimarySteps {
    * A rule with W = 0 acknowledges commits as soon as it is loaded. Without a lease, the managers
    * may already count this primary as fenced.
    */
-  private static boolean lacksLease(Goal.BePrimary goal, StepContext now) {
+  private static boolean lacksLease(Goal.BePrimary goal, StepContext context) {
     return goal.leased()
         && goal.rule().isAsync()
-        && !now.leased()
-        && now.safeguards().isOn(ASYNC_RULE_NEEDS_LEASE);
+        && !context.leased()
+        && context.safeguards().isOn(ASYNC_RULE_NEEDS_LEASE);
   }
 
   private static NodeControllerResult promote(
-      Goal.BePrimary goal, Standby standby, StepContext now) {
+      Goal.BePrimary goal, Standby standby, StepContext context) {
     if (!standby.isDetached()) {
       return new Do(new Detach());
     }
-    if (!now.proven()) {
+    if (!context.proven()) {
       return new Rest(Why.LEADER_UNPROVEN);
     }
     if (!standby.settled()) {
@@ -160,15 +161,15 @@ final class PrimarySteps {
     }
     // Completeness was proven for the position in CHOOSE. Data that were restored or damaged since
     // may end before it, and lack acknowledged commits.
-    if (now.safeguards().isOn(PROMOTE_NEEDS_CHOSEN_POSITION)
+    if (context.safeguards().isOn(PROMOTE_NEEDS_CHOSEN_POSITION)
         && !standby.lineage().holds(standby.end(), goal.from())) {
       return new Rest(Why.BELOW_CHOICE);
     }
-    if (lacksLease(goal, now)) {
+    if (lacksLease(goal, context)) {
       return new Rest(Why.NO_LEASE); // the new rule applies from its first commit on
     }
-    if (!now.memory().attempted().equals(goal.epoch())) {
-      return new Remember(now.memory().attempting(goal.epoch()));
+    if (!context.memory().attempted().equals(goal.epoch())) {
+      return new Remember(context.memory().attempting(goal.epoch()));
     }
     return new Do(new Promote(goal.timeline(), goal.number(), goal.rule()));
   }

@@ -11,13 +11,13 @@ import java.util.Optional;
  */
 final class Retries {
 
-  static final int CLONES = 20;
+  static final int MAX_CLONE_ATTEMPTS = 20;
 
   private static final Duration FIRST = Duration.ofMillis(20);
   private static final Duration LONGEST = Duration.ofSeconds(10);
   private static final Duration FIRST_OF_CLONES = Duration.ofSeconds(1);
   private static final Duration LONGEST_OF_CLONES = Duration.ofMinutes(5);
-  private static final int MOST_DOUBLINGS = 20;
+  private static final int MAX_DOUBLINGS = 20;
 
   private int failures;
   private Optional<MonoTime> notBefore = Optional.empty();
@@ -34,7 +34,8 @@ final class Retries {
       return false;
     }
     boolean waits = notBefore.filter(now::isBefore).isPresent();
-    boolean cloneWaits = failedClones >= CLONES || noCloneBefore.filter(now::isBefore).isPresent();
+    boolean cloneWaits =
+        failedClones >= MAX_CLONE_ATTEMPTS || noCloneBefore.filter(now::isBefore).isPresent();
     return waits || (isFailedClone(effect) && cloneWaits);
   }
 
@@ -45,7 +46,7 @@ final class Retries {
   /** Notes how an attempt ended. */
   void note(LocalEffect effect, boolean done, MonoTime now) {
     if (done) {
-      forgive();
+      resetBackoff();
       clone = effect instanceof LocalEffect.Clone ? Optional.empty() : clone;
       return;
     }
@@ -64,13 +65,13 @@ final class Retries {
    * Ends the pause after a failure, so that the next attempt starts at once. The pause after a
    * failed clone stays.
    */
-  void forgive() {
+  void resetBackoff() {
     failures = 0;
     notBefore = Optional.empty();
   }
 
   private static Duration pause(Duration first, Duration longest, int failures) {
-    Duration doubled = first.multipliedBy(1L << Math.min(failures - 1, MOST_DOUBLINGS));
+    Duration doubled = first.multipliedBy(1L << Math.min(failures - 1, MAX_DOUBLINGS));
     return doubled.compareTo(longest) < 0 ? doubled : longest;
   }
 
@@ -81,13 +82,13 @@ final class Retries {
 
   /** Whether the next step is a clone that the agent no longer tries. */
   boolean hasGivenUp(NodeControllerResult step) {
-    return failedClones >= CLONES
+    return failedClones >= MAX_CLONE_ATTEMPTS
         && step instanceof NodeControllerResult.Do(var effect)
         && isFailedClone(effect);
   }
 
   /** Adds to the facts that the agent has given up a clone, which nothing else would show. */
-  LocalFacts tell(NodeControllerResult step, LocalFacts facts) {
+  LocalFacts withCloneFailure(NodeControllerResult step, LocalFacts facts) {
     return hasGivenUp(step)
         ? facts.withTrouble(
             ("the agent gave up after %d attempts; remove the cause, then restart the"

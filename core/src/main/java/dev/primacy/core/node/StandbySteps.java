@@ -1,6 +1,5 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.order.Goal;
 import static dev.primacy.core.safeguard.Safeguard.CHECK_HISTORY_BEFORE_ATTACH;
 import static dev.primacy.core.safeguard.Safeguard.REBUILD_VOIDS_GRANTS;
 
@@ -19,32 +18,33 @@ import dev.primacy.core.node.ObservedServer.Primary;
 import dev.primacy.core.node.ObservedServer.Standby;
 import dev.primacy.core.node.ObservedServer.Unresponsive;
 import dev.primacy.core.node.ObservedServer.Unusable;
+import dev.primacy.core.order.Goal;
 
 /** Decides the next step of a node that is to become a standby, to be stopped or to be rebuilt. */
 final class StandbySteps {
 
   private StandbySteps() {}
 
-  static NodeControllerResult stand(Goal.BeStandby goal, StepContext now) {
+  static NodeControllerResult beStandby(Goal.BeStandby goal, StepContext context) {
     ObservedServer.Upstream wanted =
         new ObservedServer.Upstream(goal.upstream(), goal.grant().applicationName());
-    if (now.server() instanceof Unresponsive server
+    if (context.server() instanceof Unresponsive server
         && server.following().filter(wanted::equals).isPresent()) {
       return new Rest(Why.NO_ANSWER);
     }
-    if (!(now.server() instanceof Standby standby)) {
-      return detached(now);
+    if (!(context.server() instanceof Standby standby)) {
+      return detached(context);
     }
     boolean attached = !standby.isDetached();
     if (attached
-        && now.facts().incarnation() == now.attachedIncarnation()
+        && context.facts().incarnation() == context.attachedIncarnation()
         && standby.upstream().filter(wanted::equals).isPresent()) {
       return new Rest(Why.AS_ORDERED);
     }
     if (attached) {
       return new Do(new Detach());
     }
-    if (!now.proven()) {
+    if (!context.proven()) {
       return new Rest(Why.LEADER_UNPROVEN);
     }
     if (!standby.settled()) {
@@ -52,18 +52,18 @@ final class StandbySteps {
     }
     // A diverged standby would acknowledge commits that it never receives: see MaxWalEndToFollow.
     // The agent checks this itself, because the data may have changed since its last report.
-    if (now.safeguards().isOn(CHECK_HISTORY_BEFORE_ATTACH)
+    if (context.safeguards().isOn(CHECK_HISTORY_BEFORE_ATTACH)
         && !goal.followLimit().includes(standby.end())) {
       return new Rest(Why.DIVERGED);
     }
     long token = goal.grant().number();
-    return now.memory().token() == token
+    return context.memory().token() == token
         ? new Do(new Attach(wanted, token, goal.followLimit().lineage()))
-        : new Remember(now.memory().branding(now.facts().token(), token));
+        : new Remember(context.memory().withNextToken(context.facts().token(), token));
   }
 
-  static NodeControllerResult detached(StepContext now) {
-    return switch (now.server()) {
+  static NodeControllerResult detached(StepContext context) {
+    return switch (context.server()) {
       case Down(boolean attached, _) when attached -> new Do(new Stop());
       case Down _ -> new Do(new StartDetached());
       case Primary _ -> new Do(new Stop());
@@ -77,8 +77,8 @@ final class StandbySteps {
     };
   }
 
-  static NodeControllerResult stopped(StepContext now) {
-    return switch (now.server()) {
+  static NodeControllerResult stopped(StepContext context) {
+    return switch (context.server()) {
       case Down(boolean attached, _) when !attached -> new Rest(Why.AS_ORDERED);
       case Down _, Primary _, Standby _, Unresponsive _ -> new Do(new Stop());
       case Absent _ -> new Rest(Why.NO_DATA);
@@ -91,45 +91,46 @@ final class StandbySteps {
    * voids its grants. It saves that first: after a crash in between, the new data would otherwise
    * pass for the old.
    */
-  static NodeControllerResult rebuild(Goal.Rebuild goal, StepContext now) {
-    if (now.memory().rebuilt() >= goal.order()) {
-      return detached(now);
+  static NodeControllerResult rebuild(Goal.Rebuild goal, StepContext context) {
+    if (context.memory().rebuilt() >= goal.order()) {
+      return detached(context);
     }
     boolean made =
-        now.facts().token().isPresent() && now.facts().token().getAsLong() == goal.order();
-    if (made && now.isDown()) {
-      return new Remember(now.memory().rebuiltBy(goal.order()));
+        context.facts().token().isPresent() && context.facts().token().getAsLong() == goal.order();
+    if (made && context.isDown()) {
+      return new Remember(context.memory().rebuiltBy(goal.order()));
     }
-    if (now.server() instanceof Unusable) {
+    if (context.server() instanceof Unusable) {
       return new Rest(Why.UNUSABLE_DATA); // unknown content: the agent must not replace it
     }
-    if (!now.proven()) {
+    if (!context.proven()) {
       return new Rest(Why.LEADER_UNPROVEN);
     }
-    if (now.memory().token() != goal.order()) {
-      long forgotten =
-          now.safeguards().isOn(REBUILD_VOIDS_GRANTS)
+    if (context.memory().token() != goal.order()) {
+      long highestVoidGrant =
+          context.safeguards().isOn(REBUILD_VOIDS_GRANTS)
               ? goal.highestGrant()
-              : now.memory().forgotten();
-      return new Remember(now.memory().forgetting(forgotten, now.facts().token(), goal.order()));
+              : context.memory().highestVoidGrant();
+      return new Remember(
+          context.memory().voidingGrants(highestVoidGrant, context.facts().token(), goal.order()));
     }
-    return replace(goal, now);
+    return replace(goal, context);
   }
 
   /**
    * Tries a rewind for as long as it can succeed, and a clone after that. A rewind copies less than
    * a clone, but does not keep the old data. The clone replaces whatever the rewind left.
    */
-  private static NodeControllerResult replace(Goal.Rebuild goal, StepContext now) {
-    boolean detached = now.server() instanceof Standby s && s.isDetached();
-    boolean pending = now.facts().rewindPending();
-    boolean wanted = !goal.cloneOnly() && (pending || now.rewound() != goal.order());
+  private static NodeControllerResult replace(Goal.Rebuild goal, StepContext context) {
+    boolean detached = context.server() instanceof Standby s && s.isDetached();
+    boolean pending = context.facts().rewindPending();
+    boolean wanted = !goal.cloneOnly() && (pending || context.rewound() != goal.order());
     boolean interrupted =
-        pending && now.server() instanceof Absent && now.facts().token().isEmpty();
-    if (wanted && (detached || now.isDown() || interrupted)) {
+        pending && context.server() instanceof Absent && context.facts().token().isEmpty();
+    if (wanted && (detached || context.isDown() || interrupted)) {
       return new Do(new Rewind(goal.source(), goal.order()));
     }
-    return now.hasData() && !now.isDown()
+    return context.hasData() && !context.isDown()
         ? new Do(new Stop())
         : new Do(new LocalEffect.Clone(goal.source(), goal.order()));
   }

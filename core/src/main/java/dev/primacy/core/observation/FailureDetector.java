@@ -1,10 +1,10 @@
 package dev.primacy.core.observation;
 
-import dev.primacy.core.id.NodeId;
+import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.evidence.Observation.Seen;
-import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.safeguard.Safeguards;
@@ -28,26 +28,29 @@ import java.util.SortedMap;
  */
 public final class FailureDetector {
 
-  private final SortedMap<NodeId, NodeObservations> sights;
+  private final SortedMap<NodeId, NodeObservations> observationsByNode;
   private final int managers;
   private final Times times;
   private final MonoTime now;
   private final Safeguards safeguards;
 
   public FailureDetector(
-      SortedMap<NodeId, NodeObservations> sights, int managers, Times times, MonoTime now) {
-    this(sights, managers, times, now, Safeguards.ALL);
+      SortedMap<NodeId, NodeObservations> observationsByNode,
+      int managers,
+      Times times,
+      MonoTime now) {
+    this(observationsByNode, managers, times, now, Safeguards.ALL);
   }
 
   /** Creates a detector with some safeguards off, which only the simulator does. */
   public FailureDetector(
-      SortedMap<NodeId, NodeObservations> sights,
+      SortedMap<NodeId, NodeObservations> observationsByNode,
       int managers,
       Times times,
       MonoTime now,
       Safeguards safeguards) {
     this.safeguards = safeguards;
-    this.sights = sights;
+    this.observationsByNode = observationsByNode;
     this.managers = managers;
     this.times = times;
     this.now = now;
@@ -56,83 +59,89 @@ public final class FailureDetector {
   /**
    * Returns the verdict on the node, with its evidence.
    *
-   * @param admission the grant number under which the node is evidence for its own primary epoch
-   * @param office whether the node has already been promoted in this epoch
+   * @param grant the grant number under which the node is evidence for its own primary epoch
+   * @param appointment whether the node has already been promoted in this epoch
    * @param suspectedSince when this manager's suspicion began; empty if there is none
    */
   public VerdictWithEvidence judge(
-      NodeId node, long admission, PrimaryAppointment office, Optional<MonoTime> suspectedSince) {
-    NodeObservations sight = sights.getOrDefault(node, NodeObservations.NOTHING);
-    if (sight.duplicate()) {
+      NodeId node, long grant, PrimaryAppointment appointment, Optional<MonoTime> suspectedSince) {
+    NodeObservations observations = observationsByNode.getOrDefault(node, NodeObservations.NOTHING);
+    if (observations.duplicate()) {
       return new VerdictWithEvidence(
           Verdict.DUPLICATE, List.of(), true); // one of the two may be reachable
     }
     // A server that stops refuses connections. With a late agent, that would look like a crash.
     Optional<AgentReport> fresh =
-        sight
-            .fresh(now, times.doubtful())
-            .or(() -> sight.fresh(now, times.stuck()).filter(r -> r.facts().isStopping()));
+        observations
+            .fresh(now, times.suspectAfter())
+            .or(() -> observations.fresh(now, times.stuck()).filter(r -> r.facts().isStopping()));
     if (fresh.isPresent()) {
-      return judgeReport(node, admission, office, sight, fresh.get(), suspectedSince);
+      return judgeReport(node, grant, appointment, observations, fresh.get(), suspectedSince);
     }
-    if (sight.report().isEmpty() && sight.probes().isEmpty()) {
+    if (observations.report().isEmpty() && observations.probes().isEmpty()) {
       return VerdictWithEvidence.UNKNOWN;
     }
     List<Observation> own =
-        sight.report().map(_ -> byAgent(node, sight, Seen.AGENT_SILENT)).stream().toList();
+        observations.report().map(_ -> byAgent(node, observations, Seen.AGENT_SILENT)).stream()
+            .toList();
     return suspectedSince
-        .map(since -> judgeSilence(sight, since, own, witnesses(node, since)))
+        .map(since -> judgeSilence(observations, since, own, observationsByOthers(node, since)))
         .orElse(new VerdictWithEvidence(Verdict.SUSPECTED, own));
   }
 
   private VerdictWithEvidence judgeReport(
       NodeId node,
-      long admission,
-      PrimaryAppointment office,
-      NodeObservations sight,
+      long grant,
+      PrimaryAppointment appointment,
+      NodeObservations observations,
       AgentReport report,
       Optional<MonoTime> suspectedSince) {
-    if (!report.memory().vouchesFor(admission) || sight.isRestored()) {
-      return VerdictWithEvidence.of(Verdict.STATE_LOST, byAgent(node, sight, Seen.MEMORY_LOST));
+    if (!report.memory().isEvidenceFor(grant) || observations.isRestored()) {
+      return VerdictWithEvidence.of(
+          Verdict.STATE_LOST, byAgent(node, observations, Seen.MEMORY_LOST));
     }
-    if (office.isAwaitedBy(report.server())) {
+    if (appointment.isAwaitedBy(report.server())) {
       return VerdictWithEvidence.of(Verdict.BECOMING_PRIMARY);
     }
-    if (office == PrimaryAppointment.HELD_UNHEARD && isFailure(report.server())) {
+    if (appointment == PrimaryAppointment.HELD_UNHEARD && isFailure(report.server())) {
       return suspectedSince
-          .map(since -> judgeSilence(sight, since, List.of(), witnesses(node, since)))
+          .map(since ->
+              judgeSilence(observations, since, List.of(), observationsByOthers(node, since)))
           .orElse(VerdictWithEvidence.of(Verdict.SUSPECTED));
     }
     return switch (report.server()) {
       case ObservedServer.Primary p when isStuck(p) ->
-          VerdictWithEvidence.of(Verdict.STORAGE_HUNG, byAgent(node, sight, Seen.COMMIT_STUCK));
+          VerdictWithEvidence.of(
+              Verdict.STORAGE_HUNG, byAgent(node, observations, Seen.COMMIT_STUCK));
       case ObservedServer.Primary _ ->
-          VerdictWithEvidence.of(Verdict.HEALTHY, byAgent(node, sight, Seen.RUNNING_REPORTED));
+          VerdictWithEvidence.of(
+              Verdict.HEALTHY, byAgent(node, observations, Seen.RUNNING_REPORTED));
       // A failover would cut off its last checkpoint, its archiver and its logical subscribers.
       case ObservedServer.Unresponsive _ when report.facts().isStopping() ->
           VerdictWithEvidence.of(
-              Verdict.STOPPING, byAgent(node, sight, Seen.UNRESPONSIVE_REPORTED));
+              Verdict.STOPPING, byAgent(node, observations, Seen.UNRESPONSIVE_REPORTED));
       case ObservedServer.Unresponsive _ -> {
-        List<Observation> own = List.of(byAgent(node, sight, Seen.UNRESPONSIVE_REPORTED));
+        List<Observation> own = List.of(byAgent(node, observations, Seen.UNRESPONSIVE_REPORTED));
         yield suspectedSince
-            .map(since -> judgeUnresponsive(since, own, witnesses(node, since)))
+            .map(since -> judgeUnresponsive(since, own, observationsByOthers(node, since)))
             .orElse(new VerdictWithEvidence(Verdict.SUSPECTED, own));
       }
       case ObservedServer.Down down when down.end().isPresent() ->
           VerdictWithEvidence.of(
               Verdict.CRASHED,
-              byAgent(node, sight, Seen.EXIT_REPORTED),
-              byAgent(node, sight, Seen.CLEAN_STOP_REPORTED));
+              byAgent(node, observations, Seen.EXIT_REPORTED),
+              byAgent(node, observations, Seen.CLEAN_STOP_REPORTED));
       // The server has stopped being primary, for whatever reason, and always restarts as a
       // standby.
       case ObservedServer.Down _, ObservedServer.Standby _ ->
-          VerdictWithEvidence.of(Verdict.CRASHED, byAgent(node, sight, Seen.EXIT_REPORTED));
+          VerdictWithEvidence.of(Verdict.CRASHED, byAgent(node, observations, Seen.EXIT_REPORTED));
       // The data directory is missing or unusable, so the server is lost. Its processes may still
       // run for a while, and its agent cannot see them: so the others' observations are added.
       case ObservedServer.Absent _, ObservedServer.Unusable _ -> {
-        List<Observation> own = List.of(byAgent(node, sight, Seen.EXIT_REPORTED));
+        List<Observation> own = List.of(byAgent(node, observations, Seen.EXIT_REPORTED));
         yield suspectedSince
-            .map(since -> VerdictWithEvidence.of(Verdict.CRASHED, own, witnesses(node, since)))
+            .map(since ->
+                VerdictWithEvidence.of(Verdict.CRASHED, own, observationsByOthers(node, since)))
             .orElse(new VerdictWithEvidence(Verdict.CRASHED, own));
       }
     };
@@ -150,7 +159,10 @@ public final class FailureDetector {
   }
 
   private VerdictWithEvidence judgeSilence(
-      NodeObservations sight, MonoTime since, List<Observation> own, ObservationsByOthers others) {
+      NodeObservations observations,
+      MonoTime since,
+      List<Observation> own,
+      ObservationsByOthers others) {
     Verdict verdict;
     if (others.anyManagerWasAnswered()) {
       verdict = Verdict.AGENT_SILENT;
@@ -158,7 +170,7 @@ public final class FailureDetector {
       verdict = Verdict.CUT_OFF;
     } else if (others.mostWereRefused()) {
       verdict = Verdict.CRASHED;
-    } else if (isSilentForLong(sight, since) && isGivenUp(others)) {
+    } else if (isSilentForLong(observations, since) && isGivenUp(others)) {
       verdict = others.mostFoundItMute() ? Verdict.FROZEN : Verdict.UNREACHABLE;
     } else {
       verdict = Verdict.SUSPECTED;
@@ -183,25 +195,26 @@ public final class FailureDetector {
   /**
    * An agent that this manager has never heard may still be connecting, so it gets twice the time.
    */
-  private boolean isSilentForLong(NodeObservations sight, MonoTime since) {
-    return sight.report().isPresent()
-        ? sight.isSilentFor(now, times.silent())
+  private boolean isSilentForLong(NodeObservations observations, MonoTime since) {
+    return observations.report().isPresent()
+        ? observations.isSilentFor(now, times.silent())
         : now.since(since).compareTo(times.silent().multipliedBy(2)) >= 0;
   }
 
   private boolean isGivenUp(ObservationsByOthers others) {
-    return others.mostGotNothing() && others.everyStandbyAskedInVain();
+    return others.mostGotNothing() && others.everyStandbyProbeFailed();
   }
 
-  private ObservationsByOthers witnesses(NodeId suspect, MonoTime since) {
-    return new ObservationsByOthers(sights, suspect, times, now, since, managers, safeguards);
+  private ObservationsByOthers observationsByOthers(NodeId suspect, MonoTime since) {
+    return new ObservationsByOthers(
+        observationsByNode, suspect, times, now, since, managers, safeguards);
   }
 
-  private Observation byAgent(NodeId node, NodeObservations sight, Seen seen) {
-    long ago = sight.report().map(h -> now.millisSince(h.at())).orElse(0L);
+  private Observation byAgent(NodeId node, NodeObservations observations, Seen seen) {
+    long ago = observations.report().map(h -> now.millisSince(h.at())).orElse(0L);
     // A clean stop always stands beside an exit, which already says this.
     String heldUpBy =
-        sight
+        observations
             .report()
             .filter(_ -> seen != Seen.CLEAN_STOP_REPORTED)
             .map(h -> h.report().facts().stopHeldUpBy())

@@ -1,11 +1,11 @@
 package dev.primacy.core.observation;
 
-import dev.primacy.core.wal.Position;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.wal.Position;
 import java.util.Optional;
 
 /**
@@ -14,12 +14,16 @@ import java.util.Optional;
  * them, because otherwise nobody would notice a host that is restored during a total outage.
  *
  * @param accepted the highest order that the agent accepted
- * @param birth identifies, with {@code forgotten} and {@code rebuilt}, the data to which {@code
- *     end} refers
+ * @param enrolmentIndex identifies, with {@code highestVoidGrant} and {@code rebuilt}, the data to
+ *     which {@code end} refers
  * @param end how far the node's WAL reached; empty if nothing was reported for these data
  */
 public record NodeHighWaterMark(
-    OrderStamp accepted, long birth, long forgotten, long rebuilt, Optional<Position> end) {
+    OrderStamp accepted,
+    long enrolmentIndex,
+    long highestVoidGrant,
+    long rebuilt,
+    Optional<Position> end) {
 
   public static final NodeHighWaterMark NOTHING =
       new NodeHighWaterMark(OrderStamp.NONE, 0, 0, 0, Optional.empty());
@@ -43,12 +47,12 @@ public record NodeHighWaterMark(
 
   NodeHighWaterMark with(AgentReport report) {
     AgentMemory memory = report.memory();
-    if (!memory.born()) {
+    if (!memory.enrolled()) {
       return this;
     }
     OrderStamp highest = memory.accepted().isBefore(accepted) ? accepted : memory.accepted();
     if (isOlder(memory)) {
-      return new NodeHighWaterMark(highest, birth, forgotten, rebuilt, end);
+      return new NodeHighWaterMark(highest, enrolmentIndex, highestVoidGrant, rebuilt, end);
     }
     Optional<Position> known = isOf(memory) ? end : Optional.empty();
     // A bootstrap may begin again, and nothing is acknowledged before it has ended.
@@ -57,20 +61,22 @@ public record NodeHighWaterMark(
             && (known.isEmpty() || holds(report.server(), known.get()));
     return new NodeHighWaterMark(
         highest,
-        memory.birth(),
-        memory.forgotten(),
+        memory.enrolmentIndex(),
+        memory.highestVoidGrant(),
         memory.rebuilt(),
         further ? end(report.server()).or(() -> known) : known);
   }
 
   private boolean isOf(AgentMemory memory) {
-    return memory.birth() == birth
-        && memory.forgotten() == forgotten
+    return memory.enrolmentIndex() == enrolmentIndex
+        && memory.highestVoidGrant() == highestVoidGrant
         && memory.rebuilt() == rebuilt;
   }
 
   private boolean isOlder(AgentMemory memory) {
-    return memory.birth() < birth || (memory.birth() == birth && memory.forgotten() < forgotten);
+    return memory.enrolmentIndex() < enrolmentIndex
+        || (memory.enrolmentIndex() == enrolmentIndex
+            && memory.highestVoidGrant() < highestVoidGrant);
   }
 
   private boolean holdsEnd(ObservedServer server) {

@@ -2,10 +2,10 @@ package dev.primacy.core.observation;
 
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.wal.Position;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.wal.Position;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Optional;
@@ -21,12 +21,12 @@ import java.util.TreeMap;
  * @param connected whether the agent has reported over the current stream; a report over an earlier
  *     one may come from another incarnation
  * @param duplicate whether two agents claim to be this node at once
- * @param most the highest values that any report gave for its memory and its WAL
- * @param restoredBirth the enrolment index of a memory that once reported less than {@code most}. Such a host
- *     was restored from an older copy, and counts as restored until its agent enrols anew. Empty if
- *     there was none
- * @param newbornSince since when an agent has reported that it found no state file; empty if it has
- *     one, or gave it up itself
+ * @param highWaterMark the highest values that any report gave for its memory and its WAL
+ * @param restoredEnrolmentIndex the enrolment index of a memory that once reported less than {@code
+ *     highWaterMark}. Such a host was restored from an older copy, and counts as restored until its
+ *     agent enrols anew. Empty if there was none
+ * @param unenrolledSince since when an agent has reported that it found no state file; empty if it
+ *     has one, or gave it up itself
  * @param probes the newest probe of each manager
  * @param asked the result of each standby's attempt to reach the node
  */
@@ -34,21 +34,21 @@ public record NodeObservations(
     Optional<Heard> report,
     boolean connected,
     boolean duplicate,
-    NodeHighWaterMark most,
-    OptionalLong restoredBirth,
-    Optional<MonoTime> newbornSince,
+    NodeHighWaterMark highWaterMark,
+    OptionalLong restoredEnrolmentIndex,
+    Optional<MonoTime> unenrolledSince,
     SortedMap<ManagerId, ProbeResult> probes,
     SortedMap<NodeId, ProbeResult.Asked> asked) {
 
   public static final NodeObservations NOTHING = remembering(NodeHighWaterMark.NOTHING);
 
   /** Returns what a manager knows of a node after its restart, before any new observation. */
-  public static NodeObservations remembering(NodeHighWaterMark most) {
+  public static NodeObservations remembering(NodeHighWaterMark highWaterMark) {
     return new NodeObservations(
         Optional.empty(),
         false,
         false,
-        most,
+        highWaterMark,
         OptionalLong.empty(),
         Optional.empty(),
         Collections.emptySortedMap(),
@@ -64,14 +64,14 @@ public record NodeObservations(
   }
 
   public NodeObservations reporting(AgentReport next, MonoTime at) {
-    boolean setBack = next.memory().born() && most.isMoreThan(next);
+    boolean restored = next.memory().enrolled() && highWaterMark.isMoreThan(next);
     return new NodeObservations(
         Optional.of(new Heard(next, at)),
         true,
         duplicate,
-        most.with(next),
-        setBack ? OptionalLong.of(next.memory().birth()) : restoredBirth,
-        newbornSince(next, at),
+        highWaterMark.with(next),
+        restored ? OptionalLong.of(next.memory().enrolmentIndex()) : restoredEnrolmentIndex,
+        unenrolledSince(next, at),
         probes,
         asked);
   }
@@ -82,58 +82,79 @@ public record NodeObservations(
    * an agent that has just enrolled is evidence for no commit.
    */
   public NodeObservations beforeEnrolment(AgentReport enrolled) {
-    return most.isMoreThan(enrolled)
+    return highWaterMark.isMoreThan(enrolled)
         ? new NodeObservations(
             report,
             connected,
             duplicate,
             NodeHighWaterMark.NOTHING,
             OptionalLong.empty(),
-            newbornSince,
+            unenrolledSince,
             probes,
             asked)
         : this;
   }
 
-  private Optional<MonoTime> newbornSince(AgentReport next, MonoTime at) {
-    if (next.memory().born()) {
+  private Optional<MonoTime> unenrolledSince(AgentReport next, MonoTime at) {
+    if (next.memory().enrolled()) {
       return Optional.empty();
     }
     long agent = next.incarnation().agent();
     boolean sameAgent = report.filter(h -> h.report().incarnation().agent() == agent).isPresent();
-    return sameAgent ? newbornSince : Optional.of(at);
+    return sameAgent ? unenrolledSince : Optional.of(at);
   }
 
   /** A copy without the highest values seen so far, which only the simulator uses. */
-  public NodeObservations forgetful() {
+  public NodeObservations withoutHighWaterMark() {
     return new NodeObservations(
         report,
         connected,
         duplicate,
         NodeHighWaterMark.NOTHING,
-        restoredBirth,
-        newbornSince,
+        restoredEnrolmentIndex,
+        unenrolledSince,
         probes,
         asked);
   }
 
-  public NodeObservations withConnection(boolean stands, boolean twice) {
+  public NodeObservations withConnection(boolean open, boolean twice) {
     return new NodeObservations(
-        report, false, stands && twice, most, restoredBirth, newbornSince, probes, asked);
+        report,
+        false,
+        open && twice,
+        highWaterMark,
+        restoredEnrolmentIndex,
+        unenrolledSince,
+        probes,
+        asked);
   }
 
   public NodeObservations probed(ProbeResult probe) {
     TreeMap<ManagerId, ProbeResult> next = new TreeMap<>(probes);
     next.put(probe.observer(), probe);
     return new NodeObservations(
-        report, connected, duplicate, most, restoredBirth, newbornSince, next, asked);
+        report,
+        connected,
+        duplicate,
+        highWaterMark,
+        restoredEnrolmentIndex,
+        unenrolledSince,
+        next,
+        asked);
   }
 
   public NodeObservations askedBy(NodeId standby, ProbeResult.Asked answer) {
     TreeMap<NodeId, ProbeResult.Asked> next = new TreeMap<>(asked);
     next.put(standby, answer);
     return new NodeObservations(
-        report, connected, duplicate, most, restoredBirth, newbornSince, probes, next);
+        report,
+        connected,
+        duplicate,
+        highWaterMark,
+        restoredEnrolmentIndex,
+        unenrolledSince,
+        probes,
+        next);
   }
 
   /**
@@ -157,7 +178,7 @@ public record NodeObservations(
 
   /** The furthest position ever reported for the data that the node has now. */
   public Optional<Position> furthest() {
-    return most.end();
+    return highWaterMark.end();
   }
 
   /**
@@ -167,7 +188,8 @@ public record NodeObservations(
   public boolean isRestored() {
     return report
         .map(h -> h.report().memory())
-        .filter(m -> m.born() && restoredBirth.equals(OptionalLong.of(m.birth())))
+        .filter(
+            m -> m.enrolled() && restoredEnrolmentIndex.equals(OptionalLong.of(m.enrolmentIndex())))
         .isPresent();
   }
 

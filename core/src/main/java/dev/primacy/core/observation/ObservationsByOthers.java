@@ -5,10 +5,10 @@ import static dev.primacy.core.safeguard.Safeguard.ALIVE_IF_STANDBY_CONNECTS;
 import static dev.primacy.core.safeguard.Safeguard.ALIVE_IF_STANDBY_RECEIVES;
 import static dev.primacy.core.safeguard.Safeguard.UNREACHABLE_NEEDS_MAJORITY;
 
-import dev.primacy.core.id.NodeId;
+import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.evidence.Observation.Seen;
-import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.ProbeResult.Answer;
 import dev.primacy.core.safeguard.Safeguards;
@@ -32,7 +32,7 @@ import java.util.stream.Stream;
  */
 final class ObservationsByOthers {
 
-  private final SortedMap<NodeId, NodeObservations> sights;
+  private final SortedMap<NodeId, NodeObservations> observationsByNode;
   private final NodeId suspect;
   private final Times times;
   private final MonoTime now;
@@ -42,7 +42,7 @@ final class ObservationsByOthers {
   private final Safeguards safeguards;
 
   ObservationsByOthers(
-      SortedMap<NodeId, NodeObservations> sights,
+      SortedMap<NodeId, NodeObservations> observationsByNode,
       NodeId suspect,
       Times times,
       MonoTime now,
@@ -51,17 +51,17 @@ final class ObservationsByOthers {
       Safeguards safeguards) {
     this.managers = managers;
     this.safeguards = safeguards;
-    this.sights = sights;
+    this.observationsByNode = observationsByNode;
     this.suspect = suspect;
     this.times = times;
     this.now = now;
     this.since = since;
-    this.probes = sight().probes().values().stream().filter(p -> isRecent(p.at())).toList();
+    this.probes = observations().probes().values().stream().filter(p -> isRecent(p.at())).toList();
   }
 
   boolean anyManagerWasAnswered() {
     return safeguards.isOn(ALIVE_IF_ONE_MANAGER_CONNECTS)
-        && probes.stream().anyMatch(p -> p.answer().isSignOfLife());
+        && probes.stream().anyMatch(p -> p.answer().isFromServer());
   }
 
   /**
@@ -76,63 +76,63 @@ final class ObservationsByOthers {
    * Whether a manager or a standby has reached the node. A standby counts only while its own agent
    * is heard.
    */
-  boolean meetIt() {
+  boolean anyReachedIt() {
     return anyManagerWasAnswered() || anyStandbyHears();
   }
 
   boolean mostWereRefused() {
-    return areMost(probes.stream().filter(p -> p.answer() == Answer.REFUSED).count());
+    return isMajority(probes.stream().filter(p -> p.answer() == Answer.REFUSED).count());
   }
 
   boolean mostFoundItMute() {
-    return areMost(probes.stream().filter(p -> p.answer() == Answer.MUTE).count());
+    return isMajority(probes.stream().filter(p -> p.answer() == Answer.MUTE).count());
   }
 
   boolean mostGotNothing() {
-    return areMost(probes.stream().filter(p -> !p.answer().isSignOfLife()).count());
+    return isMajority(probes.stream().filter(p -> !p.answer().isFromServer()).count());
   }
 
   /**
    * Without a majority, one broken link between the leader and the primary would cause a failover.
    */
-  private boolean areMost(long some) {
+  private boolean isMajority(long some) {
     return some * 2 > managers || (some > 0 && safeguards.isOff(UNREACHABLE_NEEDS_MAJORITY));
   }
 
   /**
-   * Whether every standby whose agent is heard has failed to reach the node. After the time
-   * limit {@code grace}, missing results are no longer awaited.
+   * Whether every standby whose agent is heard has failed to reach the node. After the time limit
+   * {@code grace}, missing results are no longer awaited.
    */
-  boolean everyStandbyAskedInVain() {
+  boolean everyStandbyProbeFailed() {
     return now.since(since).compareTo(times.grace()) >= 0
-        || standbys().allMatch(s -> asked(s).filter(a -> !a.answer().isSignOfLife()).isPresent());
+        || standbys().allMatch(s -> asked(s).filter(a -> !a.answer().isFromServer()).isPresent());
   }
 
   List<Observation> evidence() {
     List<Observation> evidence = new ArrayList<>();
-    probes.forEach(p -> evidence.add(sighting(p.observer().name(), p.answer().seen(), p.at())));
-    sights.forEach((id, sight) -> {
-      if (!id.equals(suspect) && hears(sight)) {
-        MonoTime at = sight.heardUpstreamAt().orElseThrow();
-        evidence.add(sighting("standby " + id, Seen.HEARD_BY_STANDBY, at));
+    probes.forEach(p -> evidence.add(observation(p.observer().name(), p.answer().seen(), p.at())));
+    observationsByNode.forEach((id, observations) -> {
+      if (!id.equals(suspect) && hears(observations)) {
+        MonoTime at = observations.heardUpstreamAt().orElseThrow();
+        evidence.add(observation("standby " + id, Seen.HEARD_BY_STANDBY, at));
       }
     });
-    sight()
+    observations()
         .asked()
         .forEach((standby, asked) -> {
           if (isRecent(asked.at())) {
-            evidence.add(sighting("standby " + standby, asked.answer().seen(), asked.at()));
+            evidence.add(observation("standby " + standby, asked.answer().seen(), asked.at()));
           }
         });
     return evidence;
   }
 
-  private NodeObservations sight() {
-    return sights.getOrDefault(suspect, NodeObservations.NOTHING);
+  private NodeObservations observations() {
+    return observationsByNode.getOrDefault(suspect, NodeObservations.NOTHING);
   }
 
   private Stream<NodeObservations> standbys() {
-    return sights.entrySet().stream()
+    return observationsByNode.entrySet().stream()
         .filter(e -> !e.getKey().equals(suspect))
         .map(Map.Entry::getValue)
         .filter(s ->
@@ -152,13 +152,13 @@ final class ObservationsByOthers {
 
   private boolean reaches(NodeObservations standby) {
     return safeguards.isOn(ALIVE_IF_STANDBY_CONNECTS)
-        && asked(standby).filter(a -> a.answer().isSignOfLife()).isPresent();
+        && asked(standby).filter(a -> a.answer().isFromServer()).isPresent();
   }
 
   private Optional<ProbeResult.Asked> asked(NodeObservations standby) {
     return standby
         .report()
-        .flatMap(h -> Optional.ofNullable(sight().asked().get(h.report().node())))
+        .flatMap(h -> Optional.ofNullable(observations().asked().get(h.report().node())))
         .filter(a -> isRecent(a.at()));
   }
 
@@ -169,7 +169,7 @@ final class ObservationsByOthers {
     return !at.isBefore(since) && now.since(at).compareTo(times.grace()) <= 0;
   }
 
-  private Observation sighting(String observer, Seen seen, MonoTime at) {
+  private Observation observation(String observer, Seen seen, MonoTime at) {
     return new Observation(observer, seen, now.millisSince(at));
   }
 }

@@ -1,5 +1,7 @@
 package dev.primacy.core.observation;
 
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Operation.Bootstrapping;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
@@ -8,8 +10,6 @@ import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Promoting;
 import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.node.ObservedServer;
 
 /**
  * How the current primary got its role: it already had it, was chosen among the standbys, or is the
@@ -28,10 +28,10 @@ public enum PrimaryAppointment {
   /** The node is to become the first primary, and has no server until one is created. */
   BOOTSTRAPPED;
 
-  public static PrimaryAppointment of(Operation operation, Reign reign) {
+  public static PrimaryAppointment of(Operation operation, PrimaryEpoch primaryEpoch) {
     return switch (operation) {
       case Bootstrapping _ -> BOOTSTRAPPED;
-      case Promoting _ -> reign.origin() == Reign.Origin.PROMOTED ? CHOSEN : HELD;
+      case Promoting _ -> primaryEpoch.origin() == PrimaryEpoch.Origin.PROMOTED ? CHOSEN : HELD;
       case Created _, Steady _, PreparingSwitchover _, StoppingPrimary _, ChoosingPrimary _ -> HELD;
     };
   }

@@ -1,7 +1,7 @@
 package dev.primacy.core.observation;
 
-import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.evidence.Observation.Seen;
+import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.time.MonoTime;
 
 /**
@@ -29,7 +29,7 @@ public record ProbeResult(ManagerId observer, Answer answer, MonoTime at) {
     MUTE;
 
     /** Whether the server itself answered. */
-    public boolean isSignOfLife() {
+    public boolean isFromServer() {
       return this == ANSWERED || this == REJECTED;
     }
 

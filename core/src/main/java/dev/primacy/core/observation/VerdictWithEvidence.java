@@ -46,6 +46,6 @@ public record VerdictWithEvidence(
       Verdict verdict, List<Observation> own, ObservationsByOthers others) {
     List<Observation> all = new ArrayList<>(own);
     all.addAll(others.evidence());
-    return new VerdictWithEvidence(verdict, all, others.meetIt());
+    return new VerdictWithEvidence(verdict, all, others.anyReachedIt());
   }
 }

@@ -1,8 +1,8 @@
 package dev.primacy.core.operation;
 
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Position;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Position;
 import java.util.Optional;
 
 /**

@@ -1,8 +1,8 @@
 package dev.primacy.core.operation;
 
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.id.NodeId;
 import java.util.Optional;
 
 /**
@@ -27,7 +27,7 @@ public sealed interface Operation {
    *
    * @param index the log index of the request, which is also the operation's number
    */
-  record PreparingSwitchover(Switchover order, long index) implements Operation {}
+  record PreparingSwitchover(Switchover request, long index) implements Operation {}
 
   /**
    * The next epoch has begun for the old primary only. Its agent stops it, while the standbys go on
@@ -35,7 +35,7 @@ public sealed interface Operation {
    *
    * @param index the log index at which this epoch began
    */
-  record StoppingPrimary(Switchover order, long index) implements Operation {}
+  record StoppingPrimary(Switchover request, long index) implements Operation {}
 
   /**
    * The next epoch has begun, and its primary is not chosen yet. The old primary must lose the

@@ -1,11 +1,11 @@
 package dev.primacy.core.operation;
 
-import dev.primacy.core.evidence.Loss;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.evidence.Verdict;
-import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.evidence.Loss;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import java.util.List;
 import java.util.Optional;
 
@@ -67,13 +67,13 @@ public record OperationRecord(
         List.of());
   }
 
-  public static OperationRecord planned(long id, Epoch epoch, Switchover order, long at) {
-    EpochCause cause = new EpochCause(order.from(), Verdict.REPLACED_BY_ORDER, List.of());
+  public static OperationRecord planned(long id, Epoch epoch, Switchover request, long at) {
+    EpochCause cause = new EpochCause(request.from(), Verdict.REPLACED_BY_ORDER, List.of());
     return new OperationRecord(
         id,
         epoch,
         cause,
-        Optional.of(order),
+        Optional.of(request),
         at,
         Optional.empty(),
         Outcome.UNDER_WAY,
@@ -85,7 +85,7 @@ public record OperationRecord(
   }
 
   /** Records the epoch of a switchover, which is known only when the switchover begins. */
-  public OperationRecord begins(Epoch begun) {
+  public OperationRecord withEpoch(Epoch begun) {
     return new OperationRecord(
         id,
         begun,
@@ -110,7 +110,7 @@ public record OperationRecord(
         losses.stream().map(l -> l.primary().equals(primary) ? l.measured(bytes) : l).toList());
   }
 
-  public OperationRecord troubled(Optional<OperationProblem> found) {
+  public OperationRecord withProblem(Optional<OperationProblem> found) {
     return with(choice, outcome, 0, phaseTimes, found);
   }
 

@@ -1,6 +1,7 @@
 package dev.primacy.core.operation;
 
 import dev.primacy.core.id.NodeId;
+
 /**
  * An operator's request to move the primary to another node while nothing is wrong with it.
  *

@@ -1,11 +1,11 @@
 package dev.primacy.core.order;
 
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.wal.MaxWalEndToFollow;
 import dev.primacy.core.wal.Position;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.wal.Timeline;
 import java.time.Duration;
 import java.util.Optional;
@@ -17,8 +17,8 @@ import java.util.Optional;
 public sealed interface Goal {
 
   /**
-   * Start with an empty memory. Be evidence for no grant up to {@code highestGrant}, and obey no order
-   * issued before this one.
+   * Start with an empty memory. Be evidence for no grant up to {@code highestGrant}, and obey no
+   * order issued before this one.
    */
   record Enrol(long highestGrant) implements Goal {}
 
@@ -42,7 +42,7 @@ public sealed interface Goal {
    */
   record BePrimary(
       Epoch epoch,
-      Reign.Origin origin,
+      PrimaryEpoch.Origin origin,
       Timeline timeline,
       Position from,
       long number,
@@ -55,7 +55,7 @@ public sealed interface Goal {
     /** A goal without an isolation limit. */
     public BePrimary(
         Epoch epoch,
-        Reign.Origin origin,
+        PrimaryEpoch.Origin origin,
         Timeline timeline,
         Position from,
         long number,
@@ -85,7 +85,7 @@ public sealed interface Goal {
    * Promise the new epoch, and otherwise go on as before. So a primary that was wrongly suspected
    * can be reinstated.
    */
-  record Pledged() implements Goal {}
+  record PromiseOnly() implements Goal {}
 
   /**
    * Go on as primary, and run a checkpoint. Then less data is left to write when the server is
@@ -93,7 +93,7 @@ public sealed interface Goal {
    *
    * @param checkpoint the number of the checkpoint, which runs only once
    */
-  record PrepareSwitchover(BePrimary lead, long checkpoint) implements Goal {}
+  record PrepareSwitchover(BePrimary primaryGoal, long checkpoint) implements Goal {}
 
   /** Stop the primary cleanly, for a switchover. */
   record StopPrimary() implements Goal {}
@@ -106,8 +106,8 @@ public sealed interface Goal {
    *
    * @param order the number of the rebuild order
    * @param source {@code host:port}
-   * @param highestGrant the highest grant number in the log; the rebuilt node is evidence for none up
-   *     to it
+   * @param highestGrant the highest grant number in the log; the rebuilt node is evidence for none
+   *     up to it
    * @param cloneOnly whether the old data must stay intact until the copy is complete, because it
    *     may be the only second copy of acknowledged commits
    */

@@ -35,13 +35,13 @@ public record Order(
    * before. The record that the agent keeps then stays unchanged until managers of that generation
    * give an order.
    */
-  public static Order pledge(RecoveryGeneration generation) {
+  public static Order generationPromise(RecoveryGeneration generation) {
     return new Order(
-        new OrderStamp(generation, Epoch.NONE, 0, 0), new Goal.Pledged(), Optional.empty());
+        new OrderStamp(generation, Epoch.NONE, 0, 0), new Goal.PromiseOnly(), Optional.empty());
   }
 
-  public boolean isPledge() {
-    return goal instanceof Goal.Pledged && stamp.epoch().equals(Epoch.NONE);
+  public boolean isGenerationPromise() {
+    return goal instanceof Goal.PromiseOnly && stamp.epoch().equals(Epoch.NONE);
   }
 
   public Order with(RecordCopy copy) {

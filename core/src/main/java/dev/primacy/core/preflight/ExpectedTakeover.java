@@ -1,10 +1,10 @@
 package dev.primacy.core.preflight;
 
 import dev.primacy.core.candidate.FailoverDelay;
-import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.view.ClusterView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -25,7 +25,7 @@ public record ExpectedTakeover(
         view.state()
             .policy()
             .lease()
-            .filter(_ -> view.state().reigns().getLast().mayBeAsync())
+            .filter(_ -> view.state().primaryEpochs().getLast().mayBeAsync())
             .map(Policy.Lease::length)
             .filter(lease -> lease.compareTo(noticed) > 0)
             .orElse(noticed);

@@ -1,21 +1,21 @@
 package dev.primacy.core.preflight;
 
-import dev.primacy.core.candidate.PrimaryChoiceResult;
-import dev.primacy.core.candidate.CandidateRanking;
 import dev.primacy.core.candidate.CandidateProof;
-import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.candidate.CandidateRanking;
 import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.PromotionPriority;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Walsender;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.core.view.ClusterView;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -83,18 +83,20 @@ public record FailoverReadiness(
     boolean settled =
         view.state().operation() instanceof Operation.Steady
             || view.state().operation() instanceof Operation.PreparingSwitchover;
-    return settled ? view.state().reign().map(reign -> of(view, reign)) : Optional.empty();
+    return settled
+        ? view.state().primaryEpoch().map(primaryEpoch -> of(view, primaryEpoch))
+        : Optional.empty();
   }
 
-  private static FailoverReadiness of(ClusterView view, Reign reign) {
+  private static FailoverReadiness of(ClusterView view, PrimaryEpoch primaryEpoch) {
     TreeMap<NodeId, Obstacle> obstacles = new TreeMap<>();
     view.state().nodes().ids().stream()
-        .filter(node -> !node.equals(reign.primary()))
-        .forEach(
-            node -> obstacle(view, reign, node).ifPresent(found -> obstacles.put(node, found)));
+        .filter(node -> !node.equals(primaryEpoch.primary()))
+        .forEach(node ->
+            obstacle(view, primaryEpoch, node).ifPresent(found -> obstacles.put(node, found)));
     List<FailoverCandidate> standbys =
-        FailoverCandidate.conceivable(view).stream()
-            .filter(c -> !c.node().equals(reign.primary()))
+        FailoverCandidate.potential(view).stream()
+            .filter(c -> !c.node().equals(primaryEpoch.primary()))
             .filter(c -> isStandby(view.report(c.node())))
             .toList();
     if (view.state().policy().automation() != Policy.Automation.AUTOMATIC) {
@@ -167,7 +169,7 @@ public record FailoverReadiness(
     // No number of standbys fences a primary that acknowledges commits alone. What does, its own
     // agent or the end of its lease, comes with its failure.
     boolean fences =
-        view.state().reign().filter(Reign::mayBeAsync).isPresent()
+        view.state().primaryEpoch().filter(PrimaryEpoch::mayBeAsync).isPresent()
             || proof.fences(Optional.empty()).isPresent();
     return fences && proof.completeness().isPresent() && mayOneBePromoted(view, standbys);
   }
@@ -179,7 +181,8 @@ public record FailoverReadiness(
         .anyMatch(node -> node.settings().promotion() != PromotionPriority.MUST_NOT);
   }
 
-  private static Optional<Obstacle> obstacle(ClusterView view, Reign reign, NodeId id) {
+  private static Optional<Obstacle> obstacle(
+      ClusterView view, PrimaryEpoch primaryEpoch, NodeId id) {
     Node node = view.state().nodes().find(id).orElseThrow();
     Optional<AgentReport> report = view.report(id);
     if (report.isEmpty()) {
@@ -195,10 +198,10 @@ public record FailoverReadiness(
     if (stream(view, id).isEmpty() && view.runningPrimary().isPresent()) {
       return Optional.of(Obstacle.NOT_STREAMING);
     }
-    if (!LimitComparison.of(view, id).isEmpty()) {
+    if (!StandbySettingsCheck.of(view, id).isEmpty()) {
       return Optional.of(Obstacle.SETTINGS_TOO_LOW);
     }
-    return reign.newestRule().rule().isAsync() || reign.newestRule().rule().names(id)
+    return primaryEpoch.newestRule().rule().isAsync() || primaryEpoch.newestRule().rule().names(id)
         ? Optional.empty()
         : Optional.of(
             node.settings().acknowledge()

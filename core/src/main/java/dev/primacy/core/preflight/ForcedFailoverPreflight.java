@@ -1,18 +1,18 @@
 package dev.primacy.core.preflight;
 
-import dev.primacy.core.candidate.MissingWal;
-import dev.primacy.core.candidate.UnfollowedPrimary;
-import dev.primacy.core.candidate.OperatorEvidence;
 import dev.primacy.core.candidate.CandidateProof;
-import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.candidate.MissingWal;
+import dev.primacy.core.candidate.OperatorEvidence;
+import dev.primacy.core.candidate.UnfollowedPrimary;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.wal.Position;
 import dev.primacy.core.cluster.PromotionPriority;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Position;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -70,10 +70,11 @@ public record ForcedFailoverPreflight(
    * A durability rule under which the node may lack acknowledged commits.
    *
    * @param rule the rule as text
-   * @param vouching its standbys that still hold everything they acknowledged
+   * @param intactStandbys its standbys that still hold everything they acknowledged
    * @param needed how many of them are needed to prove that the node holds every commit
    */
-  public record Gap(long epoch, long number, String rule, List<NodeId> vouching, int needed) {}
+  public record Gap(
+      long epoch, long number, String rule, List<NodeId> intactStandbys, int needed) {}
 
   public ForcedFailoverPreflight {
     findings = List.copyOf(findings);
@@ -84,7 +85,7 @@ public record ForcedFailoverPreflight(
    * @param to the node that the operator wants to promote
    */
   public static ForcedFailoverPreflight of(ClusterView view, NodeId to) {
-    Reign last = view.state().reigns().getLast();
+    PrimaryEpoch last = view.state().primaryEpochs().getLast();
     List<FailoverCandidate> candidates = candidates(view, to);
     Optional<FailoverCandidate> node =
         candidates.stream().filter(r -> r.node().equals(to)).findFirst();
@@ -100,7 +101,7 @@ public record ForcedFailoverPreflight(
         gaps.isEmpty() ? Optional.empty() : node.flatMap(r -> lacks(view, r, proof)),
         node.map(FailoverCandidate::end),
         shortfall.flatMap(MissingWal::seen),
-        view.sight(last.primary()).report().map(h -> view.now().millisSince(h.at())));
+        view.observations(last.primary()).report().map(h -> view.now().millisSince(h.at())));
   }
 
   public boolean isPossible() {
@@ -116,7 +117,7 @@ public record ForcedFailoverPreflight(
    * because it may never start again.
    */
   private static List<FailoverCandidate> candidates(ClusterView view, NodeId to) {
-    return FailoverCandidate.conceivable(view).stream()
+    return FailoverCandidate.potential(view).stream()
         .filter(r ->
             r.node().equals(to)
                 || view.report(r.node())
@@ -129,7 +130,7 @@ public record ForcedFailoverPreflight(
       ClusterView view, FailoverCandidate node, CandidateProof proof) {
     List<Optional<Long>> each =
         proof.gaps().stream()
-            .map(g -> MissingWal.of(view, g.reign(), node, Optional.empty()).bytes())
+            .map(g -> MissingWal.of(view, g.primaryEpoch(), node, Optional.empty()).bytes())
             .toList();
     return each.stream().allMatch(Optional::isPresent)
         ? each.stream().flatMap(Optional::stream).max(Comparator.naturalOrder())
@@ -138,10 +139,10 @@ public record ForcedFailoverPreflight(
 
   private static Gap gap(CandidateProof.Gap gap) {
     return new Gap(
-        gap.reign().epoch().number(),
+        gap.primaryEpoch().epoch().number(),
         gap.rule().number(),
         gap.rule().rule().toString(),
-        gap.vouching(),
+        gap.intactStandbys(),
         gap.rule().rule().candidatesNeeded());
   }
 

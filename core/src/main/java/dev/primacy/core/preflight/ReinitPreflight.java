@@ -1,9 +1,9 @@
 package dev.primacy.core.preflight;
 
-import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.view.ClusterView;
 import java.util.Optional;
 
 /** Checks whether an operator may request that a node's data are replaced by a copy. */
@@ -38,7 +38,7 @@ public final class ReinitPreflight {
   /** Whether enough other standbys of the durability rule stream now. */
   private static boolean isReplaceable(
       ClusterView view, NodeId node, ObservedServer.Primary primary) {
-    DurabilityRule rule = view.state().reigns().getLast().newestRule().rule();
+    DurabilityRule rule = view.state().primaryEpochs().getLast().newestRule().rule();
     return rule.syncStandbys().stream()
             .filter(a -> !a.node().equals(node))
             .flatMap(a -> primary.walsender(a.applicationName()).stream())

@@ -1,21 +1,21 @@
 package dev.primacy.core.preflight;
 
-import dev.primacy.core.view.ClusterView;
-import dev.primacy.core.view.PeerConnections;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.core.cluster.ClusterTopology.Phase;
+import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationProblem.Kind;
-import dev.primacy.core.cluster.PromotionPriority;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.durability.SyncStandbyGrant;
-import dev.primacy.core.evidence.Verdict;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.PeerConnections;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -60,28 +60,28 @@ public final class SwitchoverPreflight {
   /** Makes all checks, so that the operator sees all obstacles at once. */
   public static List<Finding> of(ClusterView view, NodeId target) {
     SwitchoverPreflight plan = new SwitchoverPreflight(view, target);
-    plan.ask();
+    plan.checkAll();
     return List.copyOf(plan.findings);
   }
 
   /** Returns the first obstacle, in the form in which the log records it. */
-  public static Optional<OperationProblem> hindrance(ClusterView view, NodeId target) {
+  public static Optional<OperationProblem> firstProblem(ClusterView view, NodeId target) {
     SwitchoverPreflight plan = new SwitchoverPreflight(view, target);
-    plan.ask();
+    plan.checkAll();
     return plan.problems.stream().findFirst();
   }
 
-  private void ask() {
+  private void checkAll() {
     Operation operation = view.state().operation();
     boolean free =
         operation instanceof Operation.Steady || operation instanceof Operation.PreparingSwitchover;
-    find(
+    addFinding(
         Check.NOTHING_ELSE_UNDER_WAY,
         free,
         "operation: " + name(operation),
         OperationProblem.of(Kind.OTHER_OPERATION));
     Optional<ObservedServer.Primary> primary = view.runningPrimary();
-    find(
+    addFinding(
         Check.PRIMARY_HEALTHY,
         primary.isPresent() && view.is(Verdict.HEALTHY),
         "the primary is " + view.judgement().verdict(),
@@ -89,20 +89,20 @@ public final class SwitchoverPreflight {
     boolean known =
         view.state().nodes().find(target).isPresent()
             && view.state().primary().filter(target::equals).isEmpty();
-    find(
+    addFinding(
         Check.TARGET_KNOWN,
         known,
         known ? target + " is a standby" : target + " is not a standby",
         OperationProblem.of(Kind.TARGET_NOT_STANDBY));
     if (known && primary.isPresent()) {
-      askTarget(view.state().reigns().getLast(), primary.get());
+      checkTarget(view.state().primaryEpochs().getLast(), primary.get());
     }
   }
 
-  private void askTarget(Reign reign, ObservedServer.Primary primary) {
+  private void checkTarget(PrimaryEpoch primaryEpoch, ObservedServer.Primary primary) {
     PromotionPriority promotion =
         view.state().nodes().find(target).map(n -> n.settings().promotion()).orElseThrow();
-    find(
+    addFinding(
         Check.TARGET_MAY_BE_PRIMARY,
         promotion != PromotionPriority.MUST_NOT,
         target + " has promotion priority " + promotion,
@@ -116,7 +116,7 @@ public final class SwitchoverPreflight {
             .filter(s -> s instanceof ObservedServer.Standby)
             .isPresent();
     boolean streams = heard && walsender.filter(ObservedServer.Walsender::streaming).isPresent();
-    find(
+    addFinding(
         Check.TARGET_STREAMS,
         streams,
         !heard
@@ -124,26 +124,26 @@ public final class SwitchoverPreflight {
             : target
                 + (streams ? " streams from the primary" : " does not stream from the primary"),
         OperationProblem.of(heard ? Kind.TARGET_NOT_STREAMING : Kind.TARGET_NOT_RUNNING));
-    LoggedDurabilityRule rule = reign.newestRule();
+    LoggedDurabilityRule rule = primaryEpoch.newestRule();
     boolean acknowledges = rule.rule().isAsync() || rule.rule().names(target);
-    find(
+    addFinding(
         Check.TARGET_IS_SYNC_STANDBY,
         acknowledges,
         target + (acknowledges ? " is" : " is not") + " in the durability rule",
         OperationProblem.of(Kind.TARGET_NOT_SYNC_STANDBY));
     walsender.ifPresent(w -> {
       long behind = primary.flushed().bytesSince(w.replayed());
-      find(
+      addFinding(
           Check.TARGET_CAUGHT_UP,
-          behind <= view.times().caughtUpBytes() && LimitComparison.of(view, target).isEmpty(),
-          LimitComparison.of(view, target).isEmpty()
+          behind <= view.times().caughtUpBytes() && StandbySettingsCheck.of(view, target).isEmpty(),
+          StandbySettingsCheck.of(view, target).isEmpty()
               ? "%s has %d bytes of WAL to replay".formatted(target, behind)
               : "%s replays no more WAL, because %s is lower than on the primary"
-                  .formatted(target, LimitComparison.of(view, target).getFirst().name()),
+                  .formatted(target, StandbySettingsCheck.of(view, target).getFirst().name()),
           OperationProblem.targetIsBehind(behind));
     });
     List<NodeId> cutOff = PeerConnections.of(view).failedTo(target);
-    find(
+    addFinding(
         Check.TARGET_REACHED,
         cutOff.isEmpty(),
         cutOff.isEmpty()
@@ -152,8 +152,8 @@ public final class SwitchoverPreflight {
                 .formatted(cutOff.stream().map(NodeId::name).collect(joining(", "))),
         OperationProblem.of(Kind.TARGET_NOT_REACHED));
     boolean settled =
-        reign.rules().size() == 1 && rule.stage() == LoggedDurabilityRule.Stage.ACTIVE;
-    find(
+        primaryEpoch.rules().size() == 1 && rule.stage() == LoggedDurabilityRule.Stage.ACTIVE;
+    addFinding(
         Check.RULE_SETTLED,
         settled,
         settled
@@ -162,7 +162,7 @@ public final class SwitchoverPreflight {
         OperationProblem.of(Kind.RULE_CHANGING));
   }
 
-  private void find(Check check, boolean passed, String found, OperationProblem problem) {
+  private void addFinding(Check check, boolean passed, String found, OperationProblem problem) {
     findings.add(new Finding(check, passed, found));
     if (!passed) {
       problems.add(problem);

@@ -3,11 +3,11 @@ package dev.primacy.core.recovery;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
 import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation;
 import dev.primacy.core.id.RecoveryGeneration;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Operation;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -77,18 +77,18 @@ public record RecoveryPlan(
    * primary. Then the nodes that answered have no data to lose, and a primary created since cannot
    * be located.
    */
-  public static Optional<RecoveryPlan> of(Collection<ClusterRecoverySource> testimonies) {
-    return testimonies.stream()
+  public static Optional<RecoveryPlan> of(Collection<ClusterRecoverySource> sources) {
+    return sources.stream()
         .max(AGE)
-        .filter(newest -> !newest.record().reigns().isEmpty())
-        .map(newest -> of(newest, testimonies));
+        .filter(newest -> !newest.record().primaryEpochs().isEmpty())
+        .map(newest -> of(newest, sources));
   }
 
   private static RecoveryPlan of(
-      ClusterRecoverySource newest, Collection<ClusterRecoverySource> testimonies) {
+      ClusterRecoverySource newest, Collection<ClusterRecoverySource> sources) {
     ClusterState record = newest.record();
     SortedMap<NodeId, ClusterRecoverySource> heard = new TreeMap<>();
-    testimonies.stream().filter(t -> isOf(record, t)).forEach(t -> heard.put(t.node(), t));
+    sources.stream().filter(t -> isOf(record, t)).forEach(t -> heard.put(t.node(), t));
     SortedSet<NodeId> missing = new TreeSet<>(record.nodes().ids());
     missing.removeAll(heard.keySet());
     return new RecoveryPlan(
@@ -106,8 +106,8 @@ public record RecoveryPlan(
    * @param draw a random number
    */
   public static RecoveryGeneration nextGeneration(
-      Collection<ClusterRecoverySource> testimonies, long draw) {
-    return testimonies.stream()
+      Collection<ClusterRecoverySource> sources, long draw) {
+    return sources.stream()
         .flatMap(
             t -> Stream.of(t.record().generation(), t.report().memory().accepted().generation()))
         .max(Comparator.naturalOrder())
@@ -116,10 +116,10 @@ public record RecoveryPlan(
   }
 
   /** Whether the node's data, if it has any, belong to this cluster. */
-  private static boolean isOf(ClusterState record, ClusterRecoverySource testimony) {
+  private static boolean isOf(ClusterState record, ClusterRecoverySource source) {
     return record.systemId().isEmpty()
-        || testimony.report().facts().systemId().isEmpty()
-        || testimony.report().facts().systemId().equals(record.systemId());
+        || source.report().facts().systemId().isEmpty()
+        || source.report().facts().systemId().equals(record.systemId());
   }
 
   private static Optional<Doubt> doubt(
@@ -129,9 +129,9 @@ public record RecoveryPlan(
     if (missing.isEmpty()) {
       return Optional.empty();
     }
-    Reign last = record.reigns().getLast();
+    PrimaryEpoch last = record.primaryEpochs().getLast();
     ClusterRecoverySource primary = heard.get(last.primary());
-    if (primary == null || !primary.report().memory().vouchesFor(last.grant())) {
+    if (primary == null || !primary.report().memory().isEvidenceFor(last.grant())) {
       return Optional.of(Doubt.PRIMARY_MISSING);
     }
     if (hasBegunAnEpoch(record.operation())) {

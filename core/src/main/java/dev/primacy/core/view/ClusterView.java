@@ -1,24 +1,24 @@
 package dev.primacy.core.view;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.id.Epoch;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation;
-import dev.primacy.core.operation.PhaseTime;
 import dev.primacy.core.cluster.Policy.Times;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
-import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.observation.NodeObservations;
 import dev.primacy.core.observation.VerdictWithEvidence;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.PhaseTime;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -51,7 +51,7 @@ import java.util.TreeMap;
 public record ClusterView(
     ClusterState state,
     Times times,
-    SortedMap<NodeId, NodeObservations> sights,
+    SortedMap<NodeId, NodeObservations> observationsByNode,
     VerdictWithEvidence judgement,
     Optional<MonoTime> suspectedSince,
     MonoTime now,
@@ -69,14 +69,14 @@ public record ClusterView(
 
   public ClusterView {
     phaseTimes = List.copyOf(phaseTimes);
-    sights = Collections.unmodifiableSortedMap(new TreeMap<>(sights));
+    observationsByNode = Collections.unmodifiableSortedMap(new TreeMap<>(observationsByNode));
     leaseEnds = Collections.unmodifiableSortedMap(new TreeMap<>(leaseEnds));
     acknowledged = Collections.unmodifiableSortedMap(new TreeMap<>(acknowledged));
     missingSince = Collections.unmodifiableSortedMap(new TreeMap<>(missingSince));
   }
 
-  public NodeObservations sight(NodeId node) {
-    return sights.getOrDefault(node, NodeObservations.NOTHING);
+  public NodeObservations observations(NodeId node) {
+    return observationsByNode.getOrDefault(node, NodeObservations.NOTHING);
   }
 
   /**
@@ -88,15 +88,16 @@ public record ClusterView(
         .primary()
         .filter(_ -> state.operation() instanceof Operation.Steady)
         .filter(_ -> judgement.verdict() == Verdict.HEALTHY)
-        .flatMap(node -> sight(node).report())
-        .map(heard -> heard.at().plus(times().doubtful()))
+        .flatMap(node -> observations(node).report())
+        .map(heard -> heard.at().plus(times().suspectAfter()))
         .orElse(now);
   }
 
   /** Returns how far each node has come. The manager saves this, so that it survives a restart. */
   public SortedMap<NodeId, NodeHighWaterMark> highWaterMarks() {
     SortedMap<NodeId, NodeHighWaterMark> marks = new TreeMap<>();
-    sights.forEach((node, sight) -> marks.put(node, sight.most()));
+    observationsByNode.forEach(
+        (node, observations) -> marks.put(node, observations.highWaterMark()));
     return marks;
   }
 
@@ -110,10 +111,10 @@ public record ClusterView(
   }
 
   private Optional<AgentReport> report(NodeId node, Duration age) {
-    NodeObservations sight = sight(node);
-    return sight.isRestored()
+    NodeObservations observations = observations(node);
+    return observations.isRestored()
         ? Optional.empty()
-        : sight.fresh(now, age).filter(r -> r.memory().born() && !isForeign(r));
+        : observations.fresh(now, age).filter(r -> r.memory().enrolled() && !isForeign(r));
   }
 
   /**
@@ -127,20 +128,20 @@ public record ClusterView(
   /**
    * Whether a node that the log knows has an agent without a state file, which may still appear.
    * After a power cut, its volume may be mounted late. If the agent enrolled as a new one, the node
-   * would be evidence for no commit any more, and a cluster whose nodes all do so cannot have a primary
-   * without an operator.
+   * would be evidence for no commit any more, and a cluster whose nodes all do so cannot have a
+   * primary without an operator.
    *
    * <p>If the server runs, its host did not just start. Then the agent must enrol at once, because
    * nobody controls the server until then: it may be an old primary, or follow one.
    */
   public boolean isMemoryExpected(NodeId node) {
-    NodeObservations sight = sight(node);
+    NodeObservations observations = observations(node);
     return state.nodes().find(node).isPresent()
-        && sight
-            .newbornSince()
+        && observations
+            .unenrolledSince()
             .filter(since -> now.since(since).compareTo(memoryPatience()) < 0)
             .isPresent()
-        && sight.report().filter(h -> isRunning(h.report().server())).isEmpty();
+        && observations.report().filter(h -> isRunning(h.report().server())).isEmpty();
   }
 
   public static boolean isRunning(ObservedServer server) {
@@ -171,7 +172,7 @@ public record ClusterView(
 
   /** Whether an agent follows a later record than this one. Then these managers decide nothing. */
   public boolean isSuperseded() {
-    return sights.keySet().stream()
+    return observationsByNode.keySet().stream()
         .anyMatch(node -> report(node).filter(r -> r.isBeyond(state)).isPresent());
   }
 
@@ -191,8 +192,8 @@ public record ClusterView(
    */
   public Epoch nextEpoch() {
     long highest =
-        sights.values().stream()
-            .flatMap(sight -> sight.report().stream())
+        observationsByNode.values().stream()
+            .flatMap(observations -> observations.report().stream())
             .flatMap(heard -> heard.report().server().newestTimeline().stream())
             .mapToLong(Timeline::number)
             .max()
@@ -202,7 +203,7 @@ public record ClusterView(
 
   /** Returns the current primary's server if it runs as a primary on the expected timeline. */
   public Optional<ObservedServer.Primary> runningPrimary() {
-    return state.reign().flatMap(this::runningPrimaryOf);
+    return state.primaryEpoch().flatMap(this::runningPrimaryOf);
   }
 
   /** Returns the node's server if it runs as a standby. */
@@ -212,11 +213,11 @@ public record ClusterView(
             r.server() instanceof ObservedServer.Standby s ? Optional.of(s) : Optional.empty());
   }
 
-  Optional<ObservedServer.Primary> runningPrimaryOf(Reign reign) {
-    return report(reign.primary())
+  Optional<ObservedServer.Primary> runningPrimaryOf(PrimaryEpoch primaryEpoch) {
+    return report(primaryEpoch.primary())
         .flatMap(r ->
             r.server() instanceof ObservedServer.Primary p
-                    && p.lineage().current().equals(reign.timeline())
+                    && p.lineage().current().equals(primaryEpoch.timeline())
                 ? Optional.of(p)
                 : Optional.empty());
   }

@@ -1,7 +1,7 @@
 package dev.primacy.core.view;
 
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.ProbeResult;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +26,7 @@ public final class PeerConnections {
 
   /** Whether any node has recently connected to {@code node}. */
   public boolean isReached(NodeId node) {
-    return tried(node).anyMatch(e -> e.getValue().answer().isSignOfLife());
+    return tried(node).anyMatch(e -> e.getValue().answer().isFromServer());
   }
 
   /** Whether the node has accepted a connection, and only its answer did not come in time. */
@@ -51,11 +51,11 @@ public final class PeerConnections {
   }
 
   private Stream<Map.Entry<NodeId, ProbeResult.Asked>> failures(NodeId node) {
-    return tried(node).filter(e -> !e.getValue().answer().isSignOfLife());
+    return tried(node).filter(e -> !e.getValue().answer().isFromServer());
   }
 
   private Stream<Map.Entry<NodeId, ProbeResult.Asked>> tried(NodeId node) {
-    return view.sight(node).asked().entrySet().stream()
+    return view.observations(node).asked().entrySet().stream()
         .filter(e -> isRecent(e.getValue()) && view.report(e.getKey()).isPresent());
   }
 

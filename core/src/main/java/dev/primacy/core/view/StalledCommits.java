@@ -2,8 +2,8 @@ package dev.primacy.core.view;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Walsender;
 import java.time.Duration;
@@ -23,7 +23,7 @@ public record StalledCommits(
     Duration lasting, int required, List<Missing> missing, Optional<Duration> untilAsyncFallback) {
 
   /** Shorter waits are not reported: replacing a standby in the rule may take this long. */
-  static final Duration WORTH_TELLING = Duration.ofSeconds(2);
+  static final Duration REPORT_AFTER = Duration.ofSeconds(2);
 
   /** Why a standby acknowledges nothing, as the primary sees it. */
   public enum Absence {
@@ -46,14 +46,14 @@ public record StalledCommits(
     return view.runningPrimary()
         .flatMap(primary ->
             view.unacknowledged()
-                .filter(wal -> view.now().since(wal.since()).compareTo(WORTH_TELLING) >= 0)
+                .filter(wal -> view.now().since(wal.since()).compareTo(REPORT_AFTER) >= 0)
                 .map(wal -> of(view, primary, wal)));
   }
 
   private static StalledCommits of(
       ClusterView view, ObservedServer.Primary primary, UnacknowledgedWal wal) {
     DurabilityRule rule =
-        UnacknowledgedWal.ruleInEffect(view.state().reign().orElseThrow(), primary);
+        UnacknowledgedWal.ruleInEffect(view.state().primaryEpoch().orElseThrow(), primary);
     List<Missing> missing =
         rule.syncStandbys().stream().flatMap(a -> missing(a, primary, wal).stream()).toList();
     return new StalledCommits(

@@ -1,13 +1,13 @@
 package dev.primacy.core.view;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.id.Epoch;
 import dev.primacy.core.durability.LoggedDurabilityRule;
-import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Walsender;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.wal.Lsn;
 import java.util.Comparator;
 import java.util.Optional;
 
@@ -26,24 +26,24 @@ public record UnacknowledgedWal(Epoch epoch, Lsn end, MonoTime since) {
   /** Returns the position to watch after a primary's report; empty if all WAL is acknowledged. */
   public static Optional<UnacknowledgedWal> after(
       Optional<UnacknowledgedWal> before,
-      Reign reign,
+      PrimaryEpoch primaryEpoch,
       ObservedServer.Primary primary,
       MonoTime now) {
-    Lsn acknowledged = acknowledged(ruleInEffect(reign, primary), primary);
+    Lsn acknowledged = acknowledged(ruleInEffect(primaryEpoch, primary), primary);
     Optional<UnacknowledgedWal> still =
-        before.filter(w -> w.epoch.equals(reign.epoch()) && acknowledged.isBefore(w.end));
+        before.filter(w -> w.epoch.equals(primaryEpoch.epoch()) && acknowledged.isBefore(w.end));
     if (still.isPresent() || !acknowledged.isBefore(primary.flushed())) {
       return still;
     }
-    return Optional.of(new UnacknowledgedWal(reign.epoch(), primary.flushed(), now));
+    return Optional.of(new UnacknowledgedWal(primaryEpoch.epoch(), primary.flushed(), now));
   }
 
   /** Returns the durability rule that is proven to be loaded, or else the active one. */
-  static DurabilityRule ruleInEffect(Reign reign, ObservedServer.Primary primary) {
-    return reign.rules().stream()
+  static DurabilityRule ruleInEffect(PrimaryEpoch primaryEpoch, ObservedServer.Primary primary) {
+    return primaryEpoch.rules().stream()
         .filter(r -> primary.hasLoaded(r.number()))
         .findFirst()
-        .or(() -> reign.rules().stream().findFirst())
+        .or(() -> primaryEpoch.rules().stream().findFirst())
         .map(LoggedDurabilityRule::rule)
         .orElse(DurabilityRule.NONE_REQUIRED);
   }

@@ -68,7 +68,7 @@ public record Lineage(List<Position> branches, Timeline current) {
    * The last position that this history and {@code other} have in common. Empty if the two may be
    * the same, or do not even share their beginning.
    */
-  public Optional<Position> partsFrom(Lineage other) {
+  public Optional<Position> divergenceFrom(Lineage other) {
     Optional<Position> common = Optional.empty();
     for (int i = 0; i < Math.min(branches.size(), other.branches.size()); i++) {
       Position here = branches.get(i);
@@ -81,14 +81,14 @@ public record Lineage(List<Position> branches, Timeline current) {
         return common;
       }
     }
-    return partingBelow(other, common);
+    return divergenceInRest(other, common);
   }
 
   /**
    * Compares the rest of two histories whose shared branches are equal, and one of which may be
    * longer.
    */
-  private Optional<Position> partingBelow(Lineage other, Optional<Position> common) {
+  private Optional<Position> divergenceInRest(Lineage other, Optional<Position> common) {
     if (branches.size() == other.branches.size()) {
       return current.equals(other.current) ? Optional.empty() : common;
     }
@@ -105,10 +105,10 @@ public record Lineage(List<Position> branches, Timeline current) {
     if (contains(end)) {
       return end;
     }
-    Position parting = partsFrom(other).orElse(new Position(Timeline.FIRST, Lsn.ZERO));
-    return end.lsn().isBefore(parting.lsn())
-        ? new Position(parting.timeline(), end.lsn())
-        : parting;
+    Position divergence = divergenceFrom(other).orElse(new Position(Timeline.FIRST, Lsn.ZERO));
+    return end.lsn().isBefore(divergence.lsn())
+        ? new Position(divergence.timeline(), end.lsn())
+        : divergence;
   }
 
   /** Whether WAL of this history that ends at {@code end} has reached {@code timeline}. */

@@ -1,15 +1,15 @@
 package dev.primacy.core.candidate;
 
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 
 /** Builds failover candidates; by default, each is evidence for everything. */
 final class CandidateBuilder {
 
   private final NodeId node;
-  private long forgotten;
+  private long highestVoidGrant;
 
   CandidateBuilder(NodeId node) {
     this.node = node;
@@ -20,7 +20,7 @@ final class CandidateBuilder {
   }
 
   CandidateBuilder forgetting(long admission) {
-    forgotten = admission;
+    highestVoidGrant = admission;
     return this;
   }
 
@@ -32,7 +32,7 @@ final class CandidateBuilder {
         standby.lineage(),
         standby.replayed(),
         standby.marker(),
-        MemoryBuilder.aMemory().forgotten(forgotten).build(),
+        MemoryBuilder.aMemory().highestVoidGrant(highestVoidGrant).build(),
         true,
         false);
   }

@@ -1,15 +1,15 @@
 package dev.primacy.core.candidate;
 
-import dev.primacy.core.view.ClusterView;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.view.ClusterView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -35,26 +35,28 @@ final class CandidateProofExhaustiveTest {
   @Test
   void aFenceIsFoundExactlyWhereTheOldPrimaryCannotAcknowledgeAnyMore() {
     forEachPairOfRules((rules, view) -> {
-      for (int recruits = 0; recruits < SETS; recruits++) {
+      for (int candidates = 0; candidates < SETS; candidates++) {
         boolean fenced =
-            new CandidateProof(view, recruits(recruits, 0)).fences(Optional.empty()).isPresent();
+            new CandidateProof(view, candidates(candidates, 0))
+                .fences(Optional.empty())
+                .isPresent();
         assertThat(fenced)
-            .as("%s with recruits %s", rules, set(recruits))
-            .isEqualTo(!couldStillAcknowledge(rules, recruits));
+            .as("%s with candidates %s", rules, set(candidates))
+            .isEqualTo(!couldStillAcknowledge(rules, candidates));
       }
     });
   }
 
   @Test
-  void completenessIsFoundExactlyWhereEveryAcknowledgedCommitIsWithARecruit() {
+  void completenessIsFoundExactlyIfCandidatesHoldEveryAcknowledgedCommit() {
     forEachPairOfRules((rules, view) -> {
-      for (int recruits = 0; recruits < SETS; recruits++) {
-        for (int forgot = recruits; ; forgot = (forgot - 1) & recruits) {
+      for (int candidates = 0; candidates < SETS; candidates++) {
+        for (int forgot = candidates; ; forgot = (forgot - 1) & candidates) {
           boolean complete =
-              new CandidateProof(view, recruits(recruits, forgot)).completeness().isPresent();
+              new CandidateProof(view, candidates(candidates, forgot)).completeness().isPresent();
           assertThat(complete)
-              .as("%s with recruits %s, without memory %s", rules, set(recruits), set(forgot))
-              .isEqualTo(isEachAcknowledgedCommitHeld(rules, recruits & ~forgot));
+              .as("%s with candidates %s, without memory %s", rules, set(candidates), set(forgot))
+              .isEqualTo(isEachAcknowledgedCommitHeld(rules, candidates & ~forgot));
           if (forgot == 0) {
             break;
           }
@@ -64,14 +66,14 @@ final class CandidateProofExhaustiveTest {
   }
 
   @Test
-  void soManyRecruitsAreNeededAsLeaveFewerThanWToTheOldPrimary() {
+  void soManyCandidatesAreNeededAsLeaveFewerThanWToTheOldPrimary() {
     for (DurabilityRule rule : rules()) {
       if (rule.isAsync()) {
         continue; // no number of candidates fences it
       }
       int least =
           IntStream.range(0, SETS)
-              .filter(recruits -> !couldStillAcknowledge(List.of(rule), recruits))
+              .filter(candidates -> !couldStillAcknowledge(List.of(rule), candidates))
               .map(Integer::bitCount)
               .min()
               .orElseThrow();
@@ -80,16 +82,16 @@ final class CandidateProofExhaustiveTest {
   }
 
   /** Whether a set of synchronous standbys without any candidate satisfies one of the rules. */
-  private boolean couldStillAcknowledge(List<DurabilityRule> rules, int recruits) {
-    return acknowledgingSets(rules).anyMatch(set -> (set & recruits) == 0);
+  private boolean couldStillAcknowledge(List<DurabilityRule> rules, int candidates) {
+    return acknowledgingSets(rules).anyMatch(set -> (set & candidates) == 0);
   }
 
   /**
    * Whether each set of nodes that may have acknowledged a commit, under any of the rules, includes
    * a candidate that counts as evidence.
    */
-  private boolean isEachAcknowledgedCommitHeld(List<DurabilityRule> rules, int vouching) {
-    return acknowledgingSets(rules).allMatch(set -> (set & vouching) != 0);
+  private boolean isEachAcknowledgedCommitHeld(List<DurabilityRule> rules, int intactStandbys) {
+    return acknowledgingSets(rules).allMatch(set -> (set & intactStandbys) != 0);
   }
 
   /**
@@ -142,7 +144,7 @@ final class CandidateProofExhaustiveTest {
     return rules;
   }
 
-  private List<FailoverCandidate> recruits(int set, int forgot) {
+  private List<FailoverCandidate> candidates(int set, int forgot) {
     return set(set).stream()
         .map(node ->
             new CandidateBuilder(node)

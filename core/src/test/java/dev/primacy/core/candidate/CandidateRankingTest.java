@@ -6,13 +6,13 @@ import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.wal.Position;
 import dev.primacy.core.cluster.PromotionPriority;
-import dev.primacy.core.evidence.Ranked;
-import dev.primacy.core.evidence.Ranked.Standing;
+import dev.primacy.core.evidence.RankedCandidate;
+import dev.primacy.core.evidence.RankedCandidate.Standing;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.core.wal.Position;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -99,7 +99,8 @@ final class CandidateRankingTest {
     assertThat(rank(reversed)).as("in any order: " + world).isEqualTo(ranking);
     assertThat(ranking.ranking().stream().filter(r -> r.standing() == Standing.CHOSEN).count())
         .isEqualTo(ranking.best().isPresent() ? 1 : 0);
-    assertThat(ranking.ranking().stream().map(Ranked::position).collect(Collectors.toList()))
+    assertThat(
+            ranking.ranking().stream().map(RankedCandidate::position).collect(Collectors.toList()))
         .isSortedAccordingTo(Collections.reverseOrder());
   }
 

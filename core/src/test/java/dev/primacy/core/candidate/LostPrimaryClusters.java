@@ -1,15 +1,15 @@
 package dev.primacy.core.candidate;
 
-import dev.primacy.core.view.ClusterView;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static java.util.stream.Collectors.joining;
 
-import dev.primacy.core.operation.Operation.ChoosingPrimary;
-import dev.primacy.core.evidence.PrimaryChoice;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.view.ClusterView;
 import java.util.stream.Stream;
 
 /** Builds clusters that have lost their primary, and describes the resulting choice in one line. */
@@ -32,11 +32,11 @@ public final class LostPrimaryClusters {
   }
 
   /** Like {@link #lost}, but a still runs, and its agent is back and has promised the new epoch. */
-  static ClusterBuilder pledged() {
-    return lost().silent("a", 0).promised("a").memory("a", m -> m.goal(new Goal.Pledged()));
+  static ClusterBuilder promised() {
+    return lost().silent("a", 0).promised("a").memory("a", m -> m.goal(new Goal.PromiseOnly()));
   }
 
-  static ClusterBuilder bothRecruited() {
+  static ClusterBuilder bothDetached() {
     return lost().candidate("b", "1:100").candidate("c", "1:90");
   }
 
@@ -60,7 +60,7 @@ public final class LostPrimaryClusters {
   }
 
   private static String say(PrimaryChoice choice) {
-    String origin = choice.origin() == Reign.Origin.REINSTATED ? "reinstated" : "promoted";
+    String origin = choice.origin() == PrimaryEpoch.Origin.REINSTATED ? "reinstated" : "promoted";
     Stream<String> proofs =
         Stream.concat(
             choice.fences().stream().map(f -> f.getClass().getSimpleName() + " " + f.epoch()),

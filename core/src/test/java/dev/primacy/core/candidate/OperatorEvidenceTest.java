@@ -1,27 +1,27 @@
 package dev.primacy.core.candidate;
 
-import dev.primacy.core.decision.Decision;
-import dev.primacy.core.decision.NodeAdmission;
-import dev.primacy.core.decision.NodeGoals;
-import dev.primacy.core.view.ClusterView;
 import static dev.primacy.core.candidate.LostPrimaryClusters.election;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.primacy.core.evidence.EpochCause;
-import dev.primacy.core.operation.ForcedFailover;
-import dev.primacy.core.operation.ForcedFailover.Accepted;
-import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.decision.Decision;
+import dev.primacy.core.decision.NodeAdmission;
+import dev.primacy.core.decision.NodeGoals;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.ForcedFailover;
+import dev.primacy.core.operation.ForcedFailover.Accepted;
+import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Position;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -73,7 +73,7 @@ final class OperatorEvidenceTest {
         .withStandby("b")
         .withStandby("c")
         .begin()
-        .choose(Reign.Origin.REINSTATED, "a", "1:100", "c", 1)
+        .choose(PrimaryEpoch.Origin.REINSTATED, "a", "1:100", "c", 1)
         .silent("a", 60_000);
   }
 
@@ -130,7 +130,7 @@ final class OperatorEvidenceTest {
                 .candidate("b", "1:90")
                 .silent("c", 0)
                 .candidate("c", "1:95")
-                .memory("c", m -> m.forgotten(99)),
+                .memory("c", m -> m.highestVoidGrant(99)),
             "LOSS_BEYOND_ACCEPTED"),
         arguments(
             "with c back it is proven: nobody's word is needed, and the best is chosen",
@@ -138,14 +138,14 @@ final class OperatorEvidenceTest {
                 .candidate("b", "1:90")
                 .silent("c", 0)
                 .candidate("c", "1:95"),
-            "c promoted: QuorumDetached 1, VouchedFor 1, followers b, W 1"),
+            "c promoted: QuorumDetached 1, QuorumIntact 1, followers b, W 1"),
         arguments(
             "among equals it is the one that he named",
             forced(left(), "c", false, Optional.empty())
                 .candidate("b", "1:90")
                 .silent("c", 0)
                 .candidate("c", "1:90"),
-            "c promoted: QuorumDetached 1, VouchedFor 1, followers b, W 1"),
+            "c promoted: QuorumDetached 1, QuorumIntact 1, followers b, W 1"),
         arguments(
             "its own agent says that it runs: his word is worth nothing",
             forced(left(), "b", DOWN, bytes(20, "1:110")).candidate("b", "1:90").silent("a", 0),
@@ -172,7 +172,7 @@ final class OperatorEvidenceTest {
             "reinstated it went on by its earlier rule: that loss is counted up to where it was seen",
             forced(reinstated(), "b", false, bytes(9, ""))
                 .candidate("b", "1:100")
-                .memory("b", m -> m.forgotten(99))
+                .memory("b", m -> m.highestVoidGrant(99))
                 .candidate("c", "1:100")
                 .given(v -> v.sampled("1:110")),
             "LOSS_BEYOND_ACCEPTED"),
@@ -194,7 +194,7 @@ final class OperatorEvidenceTest {
   }
 
   @Test
-  void theOrderIsAboutThePrimaryOfTheLastReignAndTheNextEpoch() {
+  void theRequestNamesTheLastPrimaryAndTheNextEpoch() {
     ClusterBuilder cluster = left();
     ForcedFailover late =
         new ForcedFailover(

@@ -1,11 +1,11 @@
 package dev.primacy.core.candidate;
 
-import static dev.primacy.core.candidate.LostPrimaryClusters.bothRecruited;
+import static dev.primacy.core.candidate.LostPrimaryClusters.bothDetached;
 import static dev.primacy.core.candidate.LostPrimaryClusters.choosing;
 import static dev.primacy.core.candidate.LostPrimaryClusters.election;
 import static dev.primacy.core.candidate.LostPrimaryClusters.lost;
 import static dev.primacy.core.candidate.LostPrimaryClusters.lostOfTwo;
-import static dev.primacy.core.candidate.LostPrimaryClusters.pledged;
+import static dev.primacy.core.candidate.LostPrimaryClusters.promised;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
@@ -15,11 +15,11 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.PromotionPriority;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -41,15 +41,15 @@ final class PrimaryChoiceResultTest {
   static Stream<Arguments> fences() {
     return Stream.of(
         arguments(
-            "both of two recruited: nobody is left to acknowledge",
+            "both of two detached: nobody is left to acknowledge",
             lost().candidate("b", "1:100").candidate("c", "1:90"),
-            "b promoted: QuorumDetached 1, VouchedFor 1, followers c, W 1"),
+            "b promoted: QuorumDetached 1, QuorumIntact 1, followers c, W 1"),
         arguments(
-            "one of two recruited: the other may still acknowledge",
+            "one of two detached: the other may still acknowledge",
             lost().candidate("b", "1:100"),
             "OLD_PRIMARY_NOT_FENCED"),
         arguments(
-            "a promise alone is no recruit: it still receives",
+            "a promise alone is no candidate: it still receives",
             lost()
                 .candidate("b", "1:100")
                 .promised("c")
@@ -71,35 +71,35 @@ final class PrimaryChoiceResultTest {
                 .memory("c", m -> m.accepted(2, 9, 3)),
             "OLD_PRIMARY_NOT_FENCED"),
         arguments(
-            "a recruit that went silent since",
+            "a candidate that went silent since",
             lost().candidate("b", "1:100").candidate("c", "1:90").silent("c", 60_000),
             "OLD_PRIMARY_NOT_FENCED"),
         arguments(
-            "a recruit that two agents claim to be",
+            "a candidate that two agents claim to be",
             lost().candidate("b", "1:100").candidate("c", "1:90").duplicate("c"),
             "OLD_PRIMARY_NOT_FENCED"),
         arguments(
-            "a recruit whose host was set back",
+            "a candidate whose host was set back",
             lost().candidate("b", "1:100").candidate("c", "1:90").setBack("c"),
             "OLD_PRIMARY_NOT_FENCED"),
         arguments(
-            "a recruit with the data of another cluster",
+            "a candidate with the data of another cluster",
             lost().candidate("b", "1:100").candidate("c", "1:90").facts("c", f -> f.systemId(5)),
             "OLD_PRIMARY_NOT_FENCED"),
         arguments(
             "what a standby wrote after somebody promoted it by hand counts for nothing",
             lost().candidate("b", "1:100").candidate("c", "1:100").sees("c", byHand("1:90 2*")),
-            "b promoted: QuorumDetached 1, VouchedFor 1, followers , W 1"),
+            "b promoted: QuorumDetached 1, QuorumIntact 1, followers , W 1"),
         arguments(
             "what it had received before counts, and only it may have it",
             lost().candidate("b", "1:90").candidate("c", "1:100").sees("c", byHand("1:100 2*")),
-            "c promoted: QuorumDetached 1, VouchedFor 1, followers b, W 1"),
+            "c promoted: QuorumDetached 1, QuorumIntact 1, followers b, W 1"),
         arguments(
             "of two that hold the same the one that was written to by hand since is chosen",
             lost().candidate("b", "1:100").candidate("c", "1:100").sees("c", byHand("1:100 2*")),
-            "c promoted: QuorumDetached 1, VouchedFor 1, followers b, W 1"),
+            "c promoted: QuorumDetached 1, QuorumIntact 1, followers b, W 1"),
         arguments(
-            "somebody else acknowledged more under the name of a recruit",
+            "somebody else acknowledged more under the name of a candidate",
             lost()
                 .candidate("b", "1:100")
                 .candidate("c", "1:100")
@@ -134,7 +134,7 @@ final class PrimaryChoiceResultTest {
                 .candidate("b", "1:100"),
             "OLD_PRIMARY_NOT_FENCED"),
         arguments(
-            "a pending rule that asks nobody cannot be fenced by recruits",
+            "a pending rule that asks nobody cannot be fenced by candidates",
             aCluster(
                     new Policy(
                         1,
@@ -154,7 +154,7 @@ final class PrimaryChoiceResultTest {
             "OLD_PRIMARY_NOT_FENCED"),
         arguments(
             "an earlier fence is never taken back",
-            choosing(bothRecruited()).candidate("c", "1:90").candidate("b", "1:100"),
+            choosing(bothDetached()).candidate("c", "1:90").candidate("b", "1:100"),
             "b promoted: Earlier 1, QuorumDetached 2, LaterPosition 1, OwnPrimary 2,"
                 + " followers c, W 1"));
   }
@@ -168,24 +168,36 @@ final class PrimaryChoiceResultTest {
   static Stream<Arguments> completeness() {
     return Stream.of(
         arguments(
-            "a recruit that forgot its admission fences, but vouches for nothing",
-            lost().candidate("b", "1:100").candidate("c", "1:90").memory("c", m -> m.forgotten(50)),
+            "a candidate that forgot its admission fences, but is evidence for nothing",
+            lost()
+                .candidate("b", "1:100")
+                .candidate("c", "1:90")
+                .memory("c", m -> m.highestVoidGrant(50)),
             "CANDIDATES_INCOMPLETE"),
         arguments(
             "the highest admission that it forgot is forgotten",
-            lost().candidate("b", "1:100").candidate("c", "1:90").memory("c", m -> m.forgotten(3)),
+            lost()
+                .candidate("b", "1:100")
+                .candidate("c", "1:90")
+                .memory("c", m -> m.highestVoidGrant(3)),
             "CANDIDATES_INCOMPLETE"),
         arguments(
             "what it forgot before this admission does not matter",
-            lost().candidate("b", "1:100").candidate("c", "1:90").memory("c", m -> m.forgotten(2)),
-            "b promoted: QuorumDetached 1, VouchedFor 1, followers c, W 1"),
+            lost()
+                .candidate("b", "1:100")
+                .candidate("c", "1:90")
+                .memory("c", m -> m.highestVoidGrant(2)),
+            "b promoted: QuorumDetached 1, QuorumIntact 1, followers c, W 1"),
         arguments(
             "the old primary itself, found as a standby, has all that it ever acknowledged",
             lost().candidate("b", "1:100").candidate("a", "1:120"),
             "a promoted: AgentConfirmed 1, OwnPrimary 1, followers b, W 1"),
         arguments(
             "the old primary, wiped since, has nothing",
-            lost().candidate("b", "1:100").candidate("a", "1:120").memory("a", m -> m.forgotten(1)),
+            lost()
+                .candidate("b", "1:100")
+                .candidate("a", "1:120")
+                .memory("a", m -> m.highestVoidGrant(1)),
             "CANDIDATES_INCOMPLETE"),
         arguments(
             "W = 0: the floor is held and nothing sampled is missing",
@@ -196,7 +208,7 @@ final class PrimaryChoiceResultTest {
             async().candidate("b", "1:99").given(v -> v.sampled("1:100")),
             "CANDIDATES_INCOMPLETE"),
         arguments(
-            "W = 0: long enough, but it never entered the timeline that the reign began with",
+            "W = 0: long enough, but it never entered the timeline that the epoch began with",
             async()
                 .candidate("b", "1:100")
                 .choosePromotion("b", "1:100", "", 0)
@@ -223,11 +235,11 @@ final class PrimaryChoiceResultTest {
     return Stream.of(
         arguments(
             "it runs, untouched, and its agent has promised",
-            pledged().candidate("b", "1:100").candidate("c", "1:90"),
+            promised().candidate("b", "1:100").candidate("c", "1:90"),
             "a reinstated: SelfChosen 1, OwnPrimary 1, followers b c, W 1"),
         arguments(
             "alone: nobody acknowledges until somebody is admitted",
-            pledged(),
+            promised(),
             "a reinstated: SelfChosen 1, OwnPrimary 1, followers , W 1"),
         arguments(
             "it has not promised: whoever else it serves is unknown",
@@ -235,19 +247,19 @@ final class PrimaryChoiceResultTest {
             "WAITING_FOR_CANDIDATES"),
         arguments(
             "it has promised to be detached, not to go on",
-            pledged().memory("a", m -> m.goal(new Goal.Detached())),
+            promised().memory("a", m -> m.goal(new Goal.Detached())),
             "WAITING_FOR_CANDIDATES"),
         arguments(
             "it is another timeline's primary by now",
-            pledged().sees("a", aPrimary().at("2:100").lineage("1:90 2").build()),
+            promised().sees("a", aPrimary().at("2:100").lineage("1:90 2").build()),
             "WAITING_FOR_CANDIDATES"),
         arguments(
-            "it was made anew since: it vouches for nothing",
-            pledged().memory("a", m -> m.forgotten(1)),
+            "it was made anew since: it is evidence for nothing",
+            promised().memory("a", m -> m.highestVoidGrant(1)),
             "WAITING_FOR_CANDIDATES"),
         arguments(
-            "a recruit holds more than it: it has lost something",
-            pledged().candidate("b", "1:101"),
+            "a candidate holds more than it: it has lost something",
+            promised().candidate("b", "1:101"),
             "OLD_PRIMARY_NOT_FENCED"),
         arguments(
             "a later choice has assigned a higher timeline: a lower one never comes after it",
@@ -255,15 +267,15 @@ final class PrimaryChoiceResultTest {
             "CANDIDATES_INCOMPLETE"),
         arguments(
             "b was to be promoted since: whether or not it was, its number is above a's",
-            bothRecruited()
+            bothDetached()
                 .choosePromotion("b", "1:100", "c", 1)
                 .begin()
                 .silent("b", 60_000)
                 .sees("a", aPrimary().at("1:120").build())
                 .promised("a")
-                .memory("a", m -> m.goal(new Goal.Pledged()))
+                .memory("a", m -> m.goal(new Goal.PromiseOnly()))
                 .candidate("c", "1:100"),
-            "c promoted: Earlier 1, QuorumDetached 2, LaterPosition 1, VouchedFor 2,"
+            "c promoted: Earlier 1, QuorumDetached 2, LaterPosition 1, QuorumIntact 2,"
                 + " followers , W 1"));
   }
 
@@ -271,15 +283,15 @@ final class PrimaryChoiceResultTest {
    * Node b was chosen for epoch 2 and got timeline 2. Node a, on timeline 1, has promised epoch 4.
    */
   private static ClusterBuilder belowAnAssignedTimeline() {
-    return bothRecruited()
+    return bothDetached()
         .choosePromotion("b", "1:100", "c", 1)
         .begin()
-        .choose(Reign.Origin.REINSTATED, "a", "1:100", "c", 1)
+        .choose(PrimaryEpoch.Origin.REINSTATED, "a", "1:100", "c", 1)
         .begin()
         .silent("b", 60_000)
         .sees("a", aPrimary().build())
         .promised("a")
-        .memory("a", m -> m.goal(new Goal.Pledged()))
+        .memory("a", m -> m.goal(new Goal.PromiseOnly()))
         .candidate("c", "1:90");
   }
 
@@ -305,7 +317,7 @@ final class PrimaryChoiceResultTest {
                 .given(v -> v.leaseEndsIn("a", 0).judged(Verdict.AGENT_SILENT).met()),
             "OLD_PRIMARY_NOT_FENCED"),
         arguments(
-            "over, its agent has lost sight of it, and a manager is answered",
+            "over, its agent cannot observe it, and a manager is answered",
             silentUnderALease().given(v -> v.leaseEndsIn("a", 0).judged(Verdict.CRASHED).met()),
             "OLD_PRIMARY_NOT_FENCED"),
         arguments(
@@ -372,41 +384,41 @@ final class PrimaryChoiceResultTest {
     return Stream.of(
         arguments(
             "the newest epoch acknowledged nothing, but the one before it did, to b",
-            choosing(bothRecruited().neverAcknowledges("c"))
+            choosing(bothDetached().neverAcknowledges("c"))
                 .silent("b", 60_000)
                 .candidate("c", "1:90"),
             "CANDIDATES_INCOMPLETE"),
         arguments(
             "who holds what that choice recorded holds all from before it",
-            choosing(bothRecruited().neverAcknowledges("c"))
+            choosing(bothDetached().neverAcknowledges("c"))
                 .silent("b", 60_000)
                 .candidate("c", "1:100"),
-            "c promoted: Earlier 1, QuorumDetached 2, LaterPosition 1, VouchedFor 2,"
+            "c promoted: Earlier 1, QuorumDetached 2, LaterPosition 1, QuorumIntact 2,"
                 + " followers , W 1"),
         arguments(
             "WAL of the new timeline comes after everything from before the promotion",
-            choosing(bothRecruited())
+            choosing(bothDetached())
                 .silent("b", 60_000)
                 .promised("c")
                 .sees("c", aStandby().at("2:101").lineage("1:100 2").build()),
-            "c promoted: Earlier 1, QuorumDetached 2, LaterTimeline 1, VouchedFor 2,"
+            "c promoted: Earlier 1, QuorumDetached 2, LaterTimeline 1, QuorumIntact 2,"
                 + " followers , W 1"),
         arguments(
             "but not if the promotion ended early, at a damaged record",
-            choosing(bothRecruited())
+            choosing(bothDetached())
                 .promised("b")
                 .sees("b", aStandby().at("2:101").lineage("1:80 2").build())
                 .candidate("c", "1:100"),
-            "c promoted: Earlier 1, QuorumDetached 2, LaterPosition 1, VouchedFor 2,"
+            "c promoted: Earlier 1, QuorumDetached 2, LaterPosition 1, QuorumIntact 2,"
                 + " followers , W 1"),
         arguments(
             "a chosen node that has lost WAL since is no evidence for the epoch before",
-            choosing(bothRecruited()).candidate("b", "1:80").candidate("c", "1:90"),
+            choosing(bothDetached()).candidate("b", "1:80").candidate("c", "1:90"),
             "CANDIDATES_INCOMPLETE"),
         arguments(
             "a reinstated primary had more WAL than its successor, which is no damage",
             choosing(
-                    choosing(pledged().candidate("b", "1:90").candidate("c", "1:90"))
+                    choosing(promised().candidate("b", "1:90").candidate("c", "1:90"))
                         .silent("a", 60_000)
                         .candidate("b", "1:90")
                         .candidate("c", "1:90"))
@@ -414,24 +426,24 @@ final class PrimaryChoiceResultTest {
                 .promised("c")
                 .sees("c", aStandby().at("3:95").lineage("1:90 3").build()),
             "c promoted: Earlier 1, Earlier 2, QuorumDetached 3, LaterTimeline 1, LaterTimeline 2,"
-                + " VouchedFor 3, followers , W 1"),
+                + " QuorumIntact 3, followers , W 1"),
         arguments(
             "a reinstated primary keeps its timeline: neither that nor a position tells epochs apart",
-            choosing(pledged().candidate("b", "1:100").candidate("c", "1:90"))
+            choosing(promised().candidate("b", "1:100").candidate("c", "1:90"))
                 .silent("a", 60_000)
                 .candidate("b", "1:130")
                 .candidate("c", "1:120")
-                .memory("c", m -> m.forgotten(3)),
+                .memory("c", m -> m.highestVoidGrant(3)),
             "CANDIDATES_INCOMPLETE"),
         arguments(
             "its marker does",
-            choosing(pledged().candidate("b", "1:100").candidate("c", "1:90"))
+            choosing(promised().candidate("b", "1:100").candidate("c", "1:90"))
                 .silent("a", 60_000)
                 .promised("b")
                 .sees("b", aStandby().at("1:130").marker(2).build())
                 .candidate("c", "1:120")
-                .memory("c", m -> m.forgotten(3)),
-            "b promoted: QuorumDetached 1, QuorumDetached 2, LaterMarker 1, VouchedFor 2,"
+                .memory("c", m -> m.highestVoidGrant(3)),
+            "b promoted: QuorumDetached 1, QuorumDetached 2, LaterMarker 1, QuorumIntact 2,"
                 + " followers c, W 1"));
   }
 
@@ -446,11 +458,11 @@ final class PrimaryChoiceResultTest {
         arguments(
             "a follower without fsync acknowledges what it would lose",
             lost().candidate("b", "1:100").candidate("c", "1:90").facts("c", f -> f.fsync(false)),
-            "b promoted: QuorumDetached 1, VouchedFor 1, followers , W 1"),
+            "b promoted: QuorumDetached 1, QuorumIntact 1, followers , W 1"),
         arguments(
             "a follower that is not to acknowledge",
             lost().neverAcknowledges("c").candidate("b", "1:100").candidate("c", "1:90"),
-            "b promoted: QuorumDetached 1, VouchedFor 1, followers , W 1"),
+            "b promoted: QuorumDetached 1, QuorumIntact 1, followers , W 1"),
         arguments(
             "nobody is left, and two standbys never degrade: nothing is acknowledged",
             lost().candidate("a", "1:120"),
@@ -458,15 +470,15 @@ final class PrimaryChoiceResultTest {
         arguments(
             "nobody is left, and a single standby degrades at once",
             lostOfTwo().candidate("b", "1:100"),
-            "b promoted: QuorumDetached 1, VouchedFor 1, followers , W 0"),
+            "b promoted: QuorumDetached 1, QuorumIntact 1, followers , W 0"),
         arguments(
             "two are asked for, one is there, and the policy degrades",
             wantingTwo(new AsyncFallbackPolicy.After(Duration.ofSeconds(9))),
-            "b promoted: QuorumDetached 1, VouchedFor 1, followers c, W 1"),
+            "b promoted: QuorumDetached 1, QuorumIntact 1, followers c, W 1"),
         arguments(
             "two are asked for, one is there, and the policy never degrades",
             wantingTwo(new AsyncFallbackPolicy.Never()),
-            "b promoted: QuorumDetached 1, VouchedFor 1, followers c, W 2"),
+            "b promoted: QuorumDetached 1, QuorumIntact 1, followers c, W 2"),
         arguments(
             "only a node that must not be primary is complete",
             lost()

@@ -1,27 +1,27 @@
 package dev.primacy.core.candidate;
 
-import dev.primacy.core.decision.Decision;
-import dev.primacy.core.decision.NodeGoals;
-import dev.primacy.core.view.NoActionReason;
-import dev.primacy.core.decision.Failover;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.evidence.EpochCause;
-import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginEpoch;
 import dev.primacy.core.cluster.ReplicatedCommand.Choose;
-import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.decision.Decision;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
+import dev.primacy.core.decision.Failover;
+import dev.primacy.core.decision.NodeGoals;
+import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
-import dev.primacy.core.order.Goal;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.ProbeResult.Answer;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.view.NoActionReason;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,8 +1,8 @@
 package dev.primacy.core.cluster;
 
-import dev.primacy.core.id.ClusterId;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.id.ClusterId;
 import java.util.ArrayDeque;
 import java.util.EnumMap;
 import java.util.EnumSet;

@@ -1,23 +1,23 @@
 package dev.primacy.core.cluster;
 
-import dev.primacy.core.id.ClusterId;
-import dev.primacy.core.wal.Timeline;
-import dev.primacy.core.durability.LoggedDurabilityRule;
-import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.evidence.PrimaryChoice;
-import dev.primacy.core.operation.OperationRecord;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.durability.SyncStandbyGrant;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.tuple;
 
-import dev.primacy.core.operation.Operation.Promoting;
-import dev.primacy.core.operation.Operation.Steady;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.operation.Operation.Promoting;
+import dev.primacy.core.operation.Operation.Steady;
+import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.wal.Timeline;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -28,22 +28,22 @@ final class ClusterStateTest {
   @Test
   void aNewClusterBeginsWithEpochOneAndNothingToLose() {
     ClusterState state = aCluster().withPrimary("a").state();
-    Reign reign = state.reign().orElseThrow();
+    PrimaryEpoch primaryEpoch = state.primaryEpoch().orElseThrow();
     assertThat(state.epoch()).isEqualTo(new Epoch(1));
-    assertThat(reign.timeline()).isEqualTo(Timeline.FIRST);
-    assertThat(reign.newestRule().rule()).isEqualTo(DurabilityRule.NONE_REQUIRED);
-    assertThat(reign.newestRule().floor())
+    assertThat(primaryEpoch.timeline()).isEqualTo(Timeline.FIRST);
+    assertThat(primaryEpoch.newestRule().rule()).isEqualTo(DurabilityRule.NONE_REQUIRED);
+    assertThat(primaryEpoch.newestRule().floor())
         .hasValue(new LoggedDurabilityRule.Floor.FirstWal(Timeline.FIRST));
-    assertThat(state.confirmed()).hasValue(reign);
+    assertThat(state.confirmed()).hasValue(primaryEpoch);
   }
 
   @Test
   void aRegistrationVoidsWhateverRightsThereWere() {
-    ClusterState state = trio().reborn("b").state();
+    ClusterState state = trio().reenrolled("b").state();
     assertThat(state.nodes().grantOf(Texts.node("b"))).isEmpty();
-    assertThat(state.nodes().find(Texts.node("b")).orElseThrow().enrolled())
+    assertThat(state.nodes().find(Texts.node("b")).orElseThrow().registrationIndex())
         .isEqualTo(state.revision());
-    assertThat(state.reigns().getLast().newestRule().rule().names(Texts.node("b")))
+    assertThat(state.primaryEpochs().getLast().newestRule().rule().names(Texts.node("b")))
         .as("what it acknowledged is still asked of it, or of the others")
         .isTrue();
   }
@@ -66,11 +66,11 @@ final class ClusterStateTest {
   void anActiveRuleForgetsTheOlderOnesAndNoNewerOne() {
     ClusterBuilder cluster = trio().pendingRule(1, "b c").pendingRule(1, "b c");
     List<Long> numbers =
-        cluster.state().reigns().getLast().rules().stream()
+        cluster.state().primaryEpochs().getLast().rules().stream()
             .map(LoggedDurabilityRule::number)
             .toList();
     cluster.apply(new ReplicatedCommand.ActivateRule(numbers.get(1), Optional.empty()));
-    assertThat(cluster.state().reigns().getLast().rules())
+    assertThat(cluster.state().primaryEpochs().getLast().rules())
         .extracting(LoggedDurabilityRule::number, LoggedDurabilityRule::stage)
         .containsExactly(
             tuple(numbers.get(1), LoggedDurabilityRule.Stage.ACTIVE),
@@ -80,48 +80,48 @@ final class ClusterStateTest {
   @Test
   void aChoiceGivesEachFollowerANewAdmissionAndItsOwnToTheCandidate() {
     ClusterState state = chosen(1, "c").state();
-    Reign reign = state.reign().orElseThrow();
-    assertThat(reign.grant()).isEqualTo(4);
-    assertThat(reign.newestRule().rule())
+    PrimaryEpoch primaryEpoch = state.primaryEpoch().orElseThrow();
+    assertThat(primaryEpoch.grant()).isEqualTo(4);
+    assertThat(primaryEpoch.newestRule().rule())
         .isEqualTo(DurabilityRule.any(1, List.of(new SyncStandbyGrant(Texts.node("c"), 5))));
-    assertThat(reign.newestRule().stage()).isEqualTo(LoggedDurabilityRule.Stage.ACTIVE);
-    assertThat(reign.timeline()).isEqualTo(Texts.timeline(2));
+    assertThat(primaryEpoch.newestRule().stage()).isEqualTo(LoggedDurabilityRule.Stage.ACTIVE);
+    assertThat(primaryEpoch.timeline()).isEqualTo(Texts.timeline(2));
     assertThat(state.operation()).isInstanceOf(Promoting.class);
     assertThat(state.nodes().grantOf(Texts.node("b"))).isEmpty();
   }
 
   @Test
-  void olderReignsStayInQuestionUntilConfirm() {
+  void olderPrimaryEpochsAreKeptUntilConfirm() {
     ClusterBuilder cluster = chosen(1, "c");
-    assertThat(cluster.state().reigns()).hasSize(2);
-    assertThat(cluster.state().confirmed().map(Reign::epoch)).hasValue(new Epoch(1));
+    assertThat(cluster.state().primaryEpochs()).hasSize(2);
+    assertThat(cluster.state().confirmed().map(PrimaryEpoch::epoch)).hasValue(new Epoch(1));
     ClusterState confirmed = cluster.confirm("1:98 2").state();
-    assertThat(confirmed.reigns()).hasSize(1);
-    assertThat(confirmed.confirmed().map(Reign::epoch)).hasValue(new Epoch(2));
-    assertThat(confirmed.reigns().getLast().lineage()).isEqualTo(Texts.lineage("1:98 2"));
+    assertThat(confirmed.primaryEpochs()).hasSize(1);
+    assertThat(confirmed.confirmed().map(PrimaryEpoch::epoch)).hasValue(new Epoch(2));
+    assertThat(confirmed.primaryEpochs().getLast().lineage()).isEqualTo(Texts.lineage("1:98 2"));
     assertThat(confirmed.operation()).isEqualTo(new Steady());
   }
 
   @Test
   void aRuleThatAsksNobodyBeginsWithTheFirstWalOfANewTimelineOrTheMarkerOfAnOldOne() {
-    assertThat(chosen(0, "").state().reigns().getLast().newestRule().floor())
+    assertThat(chosen(0, "").state().primaryEpochs().getLast().newestRule().floor())
         .hasValue(new LoggedDurabilityRule.Floor.FirstWal(Texts.timeline(2)));
     ClusterState reinstated =
-        trio().begin().choose(Reign.Origin.REINSTATED, "a", "1:100", "", 0).state();
-    assertThat(reinstated.reigns().getLast().newestRule().floor())
+        trio().begin().choose(PrimaryEpoch.Origin.REINSTATED, "a", "1:100", "", 0).state();
+    assertThat(reinstated.primaryEpochs().getLast().newestRule().floor())
         .hasValue(new LoggedDurabilityRule.Floor.Marker(new Epoch(2)));
-    assertThat(reinstated.reigns().getLast().timeline()).isEqualTo(Timeline.FIRST);
+    assertThat(reinstated.primaryEpochs().getLast().timeline()).isEqualTo(Timeline.FIRST);
   }
 
   @Test
   void everyFenceIsRecordedExceptThatOfTheReinstated() {
-    assertThat(chosen(1, "c").state().reigns().getFirst().fenced()).isTrue();
+    assertThat(chosen(1, "c").state().primaryEpochs().getFirst().fenced()).isTrue();
     assertThat(
             trio()
                 .begin()
-                .choose(Reign.Origin.REINSTATED, "a", "1:100", "b", 1)
+                .choose(PrimaryEpoch.Origin.REINSTATED, "a", "1:100", "b", 1)
                 .state()
-                .reigns()
+                .primaryEpochs()
                 .getFirst()
                 .fenced())
         .isFalse();
@@ -215,12 +215,12 @@ final class ClusterStateTest {
   @Test
   void keepsEachOfTheLatestOrdersOnce() {
     AllClusters all = AllClusters.NONE;
-    for (int i = 0; i <= AllClusters.ORDERS_KEPT; i++) {
+    for (int i = 0; i <= AllClusters.REQUESTS_KEPT; i++) {
       Entry order =
-          entry(new Entry.Change.RecordOrder(new RecordedOrder(i, "", "alice", "o", "a")));
+          entry(new Entry.Change.RecordRequest(new RecordedRequest(i, "", "alice", "o", "a")));
       all = all.apply(order, 1).states().apply(order, 2).states();
     }
-    assertThat(all.orders()).hasSize(AllClusters.ORDERS_KEPT).doesNotHaveDuplicates();
-    assertThat(all.orders().getFirst().atMillis()).isEqualTo(1);
+    assertThat(all.requests()).hasSize(AllClusters.REQUESTS_KEPT).doesNotHaveDuplicates();
+    assertThat(all.requests().getFirst().atMillis()).isEqualTo(1);
   }
 }

@@ -1,21 +1,21 @@
 package dev.primacy.core.cluster;
 
-import dev.primacy.core.operation.Switchover;
-import dev.primacy.core.operation.OperationProblem;
-import dev.primacy.core.operation.ForcedFailover;
-import dev.primacy.core.durability.LoggedDurabilityRule;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.wal.Lineage;
-import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.evidence.Verdict;
-import dev.primacy.core.evidence.Completeness;
-import dev.primacy.core.evidence.PrimaryChoice;
-import dev.primacy.core.evidence.EpochCause;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.evidence.Completeness;
+import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.evidence.FencingEvidence;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.ForcedFailover;
+import dev.primacy.core.operation.OperationProblem;
+import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.wal.Lineage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -25,7 +25,7 @@ final class Commands {
 
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");
-  private static final NodeId STRANGER = new NodeId("x");
+  private static final NodeId UNKNOWN_NODE = new NodeId("x");
   private static final OperationProblem LATE =
       OperationProblem.ofStop(OperationProblem.Kind.PRIMARY_NOT_STOPPED, "archiver");
 
@@ -36,7 +36,7 @@ final class Commands {
     for (NodeId node : List.of(A, B)) {
       commands.add(new ReplicatedCommand.Register(node, NodeSettings.at(node + ":1")));
     }
-    for (NodeId node : List.of(A, B, STRANGER)) {
+    for (NodeId node : List.of(A, B, UNKNOWN_NODE)) {
       commands.add(new ReplicatedCommand.UpdateSettings(node, NodeSettings.at(node + ":2")));
       commands.add(new ReplicatedCommand.Bootstrap(node));
       commands.add(new ReplicatedCommand.GrantSyncStandby(node));
@@ -47,7 +47,7 @@ final class Commands {
     commands.add(new ReplicatedCommand.ResumeFailovers());
     commands.add(new ReplicatedCommand.RemoveNode(B));
     for (long number : List.of(state.epoch().number(), state.epoch().number() + 1)) {
-      for (NodeId to : List.of(A, B, STRANGER)) {
+      for (NodeId to : List.of(A, B, UNKNOWN_NODE)) {
         commands.add(forced(new Epoch(number), A, to));
         commands.add(forced(new Epoch(number), B, to));
       }
@@ -59,8 +59,8 @@ final class Commands {
       commands.add(new ReplicatedCommand.BeginSwitchoverEpoch(node, Optional.of(LATE)));
     }
     commands.add(
-        new ReplicatedCommand.PrepareSwitchover(new Switchover(A, STRANGER, "an operator")));
-    commands.add(new ReplicatedCommand.BeginSwitchoverEpoch(STRANGER, Optional.empty()));
+        new ReplicatedCommand.PrepareSwitchover(new Switchover(A, UNKNOWN_NODE, "an operator")));
+    commands.add(new ReplicatedCommand.BeginSwitchoverEpoch(UNKNOWN_NODE, Optional.empty()));
     commands.add(new ReplicatedCommand.CancelSwitchover(LATE));
     epochs(state, commands);
     rules(state, commands);
@@ -94,8 +94,9 @@ final class Commands {
 
   private static List<PrimaryChoice> choices(ClusterState state) {
     List<PrimaryChoice> choices = new ArrayList<>();
-    for (NodeId candidate : List.of(A, B, STRANGER)) {
-      for (Reign.Origin origin : List.of(Reign.Origin.PROMOTED, Reign.Origin.REINSTATED)) {
+    for (NodeId candidate : List.of(A, B, UNKNOWN_NODE)) {
+      for (PrimaryEpoch.Origin origin :
+          List.of(PrimaryEpoch.Origin.PROMOTED, PrimaryEpoch.Origin.REINSTATED)) {
         for (int required = 0; required <= 1; required++) {
           choices.add(choice(state, candidate, origin, List.of(), required));
           NodeId other = candidate.equals(A) ? B : A;
@@ -103,25 +104,25 @@ final class Commands {
         }
       }
     }
-    choices.add(choice(state, A, Reign.Origin.PROMOTED, List.of(STRANGER), 1));
+    choices.add(choice(state, A, PrimaryEpoch.Origin.PROMOTED, List.of(UNKNOWN_NODE), 1));
     return choices;
   }
 
   private static PrimaryChoice choice(
       ClusterState state,
       NodeId candidate,
-      Reign.Origin origin,
+      PrimaryEpoch.Origin origin,
       List<NodeId> followers,
       int required) {
     List<FencingEvidence> fences =
-        state.reigns().stream()
+        state.primaryEpochs().stream()
             .<FencingEvidence>map(r ->
                 r.primary().equals(candidate)
                     ? new FencingEvidence.SelfChosen(r.epoch(), candidate)
                     : new FencingEvidence.AgentConfirmed(r.epoch(), r.primary()))
             .toList();
     List<Completeness> losses =
-        state.reigns().stream()
+        state.primaryEpochs().stream()
             .<Completeness>map(r ->
                 new Completeness.LossAccepted(
                     r.epoch(), candidate, Optional.empty(), 9, "an operator"))
@@ -149,8 +150,8 @@ final class Commands {
     SyncStandbyGrant never = new SyncStandbyGrant(B, 99);
     commands.add(new ReplicatedCommand.ChangeRule(DurabilityRule.any(1, List.of(never))));
     commands.add(new ReplicatedCommand.ActivateRule(999, Optional.empty()));
-    for (Reign reign : state.reigns()) {
-      for (LoggedDurabilityRule rule : reign.rules()) {
+    for (PrimaryEpoch primaryEpoch : state.primaryEpochs()) {
+      for (LoggedDurabilityRule rule : primaryEpoch.rules()) {
         commands.add(new ReplicatedCommand.ActivateRule(rule.number(), Optional.empty()));
         commands.add(
             new ReplicatedCommand.ActivateRule(

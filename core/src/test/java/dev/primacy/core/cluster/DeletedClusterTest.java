@@ -1,12 +1,12 @@
 package dev.primacy.core.cluster;
 
-import dev.primacy.core.id.ClusterId;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.id.NodeId;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.Entry.Change;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,10 +1,10 @@
 package dev.primacy.core.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

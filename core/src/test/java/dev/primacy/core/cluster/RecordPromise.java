@@ -1,19 +1,19 @@
 package dev.primacy.core.cluster;
 
-import dev.primacy.core.durability.LoggedDurabilityRule;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.evidence.PrimaryChoice;
-import dev.primacy.core.operation.OperationRecord;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation.Bootstrapping;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.operation.Operation.Created;
 import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Promoting;
 import dev.primacy.core.operation.Operation.Steady;
+import dev.primacy.core.operation.OperationRecord;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -54,7 +54,7 @@ enum RecordPromise {
                   || step.command() instanceof ReplicatedCommand.StopPrimary));
     }
   },
-  ONE_NODE_AT_MOST_IS_IN_CHARGE_OF_AN_EPOCH {
+  AN_EPOCH_HAS_AT_MOST_ONE_PRIMARY {
     @Override
     boolean isAbout(Step step) {
       return step.grown() == 0 && step.before().primary().isPresent();
@@ -65,7 +65,7 @@ enum RecordPromise {
       return step.after().primary().equals(step.before().primary());
     }
   },
-  IN_CHARGE_ONLY_BY_FOUND_OR_BY_A_CHOICE_AFTER_BEGIN {
+  PRIMARY_ONLY_BY_BOOTSTRAP_OR_BY_A_CHOICE_AFTER_BEGIN {
     @Override
     boolean isAbout(Step step) {
       return step.after().primary().isPresent()
@@ -111,10 +111,10 @@ enum RecordPromise {
     boolean isKept(Step step) {
       return step.after().nodes().byId().values().stream()
               .allMatch(node -> node.grant().isEmpty() && node.rebuild().isEmpty())
-          && step.after().reigns().equals(step.before().reigns());
+          && step.after().primaryEpochs().equals(step.before().primaryEpochs());
     }
   },
-  A_PLANNED_MOVE_TAKES_NO_RIGHTS_BEFORE_IT_RECRUITS {
+  A_SWITCHOVER_TAKES_NO_RIGHTS_BEFORE_ITS_EPOCH_BEGINS {
     @Override
     boolean isAbout(Step step) {
       return step.command() instanceof ReplicatedCommand.PrepareSwitchover
@@ -125,7 +125,7 @@ enum RecordPromise {
     @Override
     boolean isKept(Step step) {
       return step.after().nodes().equals(step.before().nodes())
-          && step.after().reigns().equals(step.before().reigns());
+          && step.after().primaryEpochs().equals(step.before().primaryEpochs());
     }
   },
   EVERY_OPERATION_BUT_THE_ONE_UNDER_WAY_HAS_AN_OUTCOME {
@@ -147,8 +147,8 @@ enum RecordPromise {
     @Override
     boolean isKept(Step step) {
       NodeId node = ((ReplicatedCommand.OrderRebuild) step.command()).node();
-      long enrolled = step.before().nodes().find(node).orElseThrow().enrolled();
-      List<LoggedDurabilityRule> rules = step.before().reigns().getLast().rules();
+      long enrolled = step.before().nodes().find(node).orElseThrow().registrationIndex();
+      List<LoggedDurabilityRule> rules = step.before().primaryEpochs().getLast().rules();
       DurabilityRule newest = rules.getLast().rule();
       // Even before it is confirmed, the new primary holds all commits that older primary epochs
       // acknowledged. So only the last primary epoch's rules matter.
@@ -158,7 +158,7 @@ enum RecordPromise {
               || (newest.syncStandbys().size() < newest.required() && !newest.names(node)));
     }
   },
-  RULES_IN_QUESTION_GO_ONLY_BEHIND_A_LATER_ACTIVE_ONE_OR_A_CONFIRMED_REIGN {
+  RULES_IN_QUESTION_GO_ONLY_BEHIND_A_LATER_ACTIVE_ONE_OR_A_CONFIRMED_PRIMARY {
     @Override
     boolean isAbout(Step step) {
       return !(step.command() instanceof ReplicatedCommand.Confirm) && !step.isFoundedElsewhere();
@@ -178,7 +178,7 @@ enum RecordPromise {
       return rules(state).stream().anyMatch(rule -> rule.number() == number);
     }
   },
-  REIGNS_GO_ONLY_WITH_CONFIRM {
+  PRIMARY_EPOCHS_GO_ONLY_WITH_CONFIRM {
     @Override
     boolean isAbout(Step step) {
       return !step.isFoundedElsewhere();
@@ -186,19 +186,20 @@ enum RecordPromise {
 
     @Override
     boolean isKept(Step step) {
-      List<Epoch> before = step.before().reigns().stream().map(Reign::epoch).toList();
-      List<Epoch> after = step.after().reigns().stream().map(Reign::epoch).toList();
+      List<Epoch> before = step.before().primaryEpochs().stream().map(PrimaryEpoch::epoch).toList();
+      List<Epoch> after = step.after().primaryEpochs().stream().map(PrimaryEpoch::epoch).toList();
       return step.command() instanceof ReplicatedCommand.Confirm || after.containsAll(before);
     }
   },
-  EACH_REIGN_BEGINS_WITH_AN_ACTIVE_RULE {
+  EACH_PRIMARY_EPOCH_BEGINS_WITH_AN_ACTIVE_RULE {
     @Override
     boolean isKept(Step step) {
-      return step.after().reigns().stream()
-          .allMatch(reign -> reign.rules().getFirst().stage() == LoggedDurabilityRule.Stage.ACTIVE);
+      return step.after().primaryEpochs().stream()
+          .allMatch(primaryEpoch ->
+              primaryEpoch.rules().getFirst().stage() == LoggedDurabilityRule.Stage.ACTIVE);
     }
   },
-  RULES_CHANGE_ONLY_WHILE_SOMEBODY_IS_IN_CHARGE {
+  RULES_CHANGE_ONLY_WHILE_THERE_IS_A_PRIMARY {
     @Override
     boolean isAbout(Step step) {
       return step.command() instanceof ReplicatedCommand.ChangeRule
@@ -232,12 +233,12 @@ enum RecordPromise {
   FENCES_ARE_NEVER_TAKEN_BACK {
     @Override
     boolean isKept(Step step) {
-      return step.before().reigns().stream()
-          .filter(Reign::fenced)
+      return step.before().primaryEpochs().stream()
+          .filter(PrimaryEpoch::fenced)
           .allMatch(fenced ->
-              step.after().reigns().stream()
+              step.after().primaryEpochs().stream()
                   .filter(r -> r.epoch().equals(fenced.epoch()))
-                  .allMatch(Reign::fenced));
+                  .allMatch(PrimaryEpoch::fenced));
     }
   },
   SUBSCRIBERS_SEE_EPOCHS_GROW_BY_CONFIRM_ALONE {
@@ -251,7 +252,7 @@ enum RecordPromise {
     }
 
     private Epoch confirmed(ClusterState state) {
-      return state.confirmed().map(Reign::epoch).orElse(Epoch.NONE);
+      return state.confirmed().map(PrimaryEpoch::epoch).orElse(Epoch.NONE);
     }
   };
 
@@ -300,6 +301,8 @@ enum RecordPromise {
   }
 
   private static List<LoggedDurabilityRule> rules(ClusterState state) {
-    return state.reigns().stream().flatMap(reign -> reign.rules().stream()).toList();
+    return state.primaryEpochs().stream()
+        .flatMap(primaryEpoch -> primaryEpoch.rules().stream())
+        .toList();
   }
 }

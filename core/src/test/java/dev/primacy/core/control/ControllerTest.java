@@ -3,12 +3,8 @@ package dev.primacy.core.control;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.id.ManagerId;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.control.ControllerOutput.Ask;
 import dev.primacy.core.control.ControllerOutput.Judged;
 import dev.primacy.core.control.ControllerOutput.ProbeNow;
@@ -16,15 +12,19 @@ import dev.primacy.core.control.ControllerOutput.Propose;
 import dev.primacy.core.control.ControllerOutput.Prove;
 import dev.primacy.core.control.ControllerOutput.Send;
 import dev.primacy.core.control.ControllerOutput.Waiting;
-import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.OrderStamp;
-import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.view.NoActionReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -90,7 +90,7 @@ final class ControllerTest {
     cluster.begin();
     on(new ControllerInput.Committed(cluster.state()));
     assertThat(of(Propose.class, on(new ControllerInput.ProposalEnded())))
-        .as("epoch 2 has begun, and nobody is recruited yet")
+        .as("epoch 2 has begun, and nobody is detached yet")
         .isEmpty();
     cluster.candidate("b", "1:100").candidate("c", "1:100");
     assertThat(of(Propose.class, reportAll()))
@@ -124,7 +124,7 @@ final class ControllerTest {
   }
 
   @Test
-  void aDeposedLeaderFallsSilent() {
+  void aFormerLeaderSendsNothing() {
     lead(7);
     crash();
     on(new ControllerInput.LeadershipLost());
@@ -142,7 +142,7 @@ final class ControllerTest {
   // Confirmations of leadership.
 
   @Test
-  void provesItselfForEachLifeThatItMeets() {
+  void provesLeadershipForEachNewIncarnation() {
     lead(7);
     long ticket = of(Prove.class, report("b")).getFirst().ticket();
     List<Send> sent = of(Send.class, on(new ControllerInput.Proven(ticket)));
@@ -155,19 +155,19 @@ final class ControllerTest {
   }
 
   @Test
-  void aProofAskedForBeforeALifeBeganSaysNothingOfIt() {
+  void aProofDoesNotCoverALaterIncarnation() {
     lead(7);
     long ticket = of(Prove.class, report("b")).getFirst().ticket();
-    cluster.facts("b", f -> f.life(2));
+    cluster.facts("b", f -> f.incarnation(2));
     report("b");
     List<ControllerOutput> outputs = on(new ControllerInput.Proven(ticket));
     assertThat(of(Send.class, outputs))
         .noneMatch(s -> s.order().provenFor().equals(Optional.of(new Incarnation(1, 2))));
-    assertThat(of(Prove.class, outputs)).as("asked again, for the new life").hasSize(1);
+    assertThat(of(Prove.class, outputs)).as("asked again, for the new incarnation").hasSize(1);
   }
 
   @Test
-  void provesItselfOnceForManyLives() {
+  void provesLeadershipOnceForManyIncarnations() {
     lead(7);
     long ticket = of(Prove.class, report("a")).getFirst().ticket();
     assertThat(of(Prove.class, report("b"))).isEmpty();
@@ -384,7 +384,7 @@ final class ControllerTest {
   }
 
   private List<ControllerOutput> report(String name) {
-    return on(new ControllerInput.Reported(cluster.sights().report(name)));
+    return on(new ControllerInput.Reported(cluster.observationsByNode().report(name)));
   }
 
   private List<ControllerOutput> reportAll() {
@@ -417,7 +417,7 @@ final class ControllerTest {
 
     @Test
     void twoOfThreeAreAMajorityButNotTwoOfFive() {
-      controller.on(new ControllerInput.Reported(cluster.sights().report("a")), START);
+      controller.on(new ControllerInput.Reported(cluster.observationsByNode().report("a")), START);
       controller.on(new ControllerInput.Tick(), LATER);
       refused("m1");
       refused("m2");
@@ -461,7 +461,7 @@ final class ControllerTest {
 
     @Test
     void itsNodeDoesNotCountAsRestoredOnceItHasEnrolled() {
-      cluster.memory("b", m -> m.accepted(1, 1, revision).birth(revision));
+      cluster.memory("b", m -> m.accepted(1, 1, revision).enrolmentIndex(revision));
       report();
       assertThat(isRestored()).isFalse();
 
@@ -472,24 +472,26 @@ final class ControllerTest {
 
     @Test
     void aCopyFromAnEarlierEnrolmentStillDoes() {
-      cluster.memory("b", m -> m.accepted(1, 1, revision - 1).birth(revision - 1));
+      cluster.memory("b", m -> m.accepted(1, 1, revision - 1).enrolmentIndex(revision - 1));
       report();
       assertThat(isRestored()).isTrue();
     }
 
     @Test
     void soDoesAnEnrolmentInAnotherEpoch() {
-      cluster.memory("b", m -> m.accepted(0, 1, revision).birth(revision));
+      cluster.memory("b", m -> m.accepted(0, 1, revision).enrolmentIndex(revision));
       report();
       assertThat(isRestored()).isTrue();
     }
 
     private void report() {
-      var _ = controller.on(new ControllerInput.Reported(cluster.sights().report("b")), NOW);
+      var _ =
+          controller.on(
+              new ControllerInput.Reported(cluster.observationsByNode().report("b")), NOW);
     }
 
     private boolean isRestored() {
-      return controller.view(NOW).sight(new NodeId("b")).isRestored();
+      return controller.view(NOW).observations(new NodeId("b")).isRestored();
     }
   }
 
@@ -537,7 +539,7 @@ final class ControllerTest {
 
     @Test
     void aSlowServerCountsAlthoughItsAgentIsPunctual() {
-      ObservedServer running = cluster.sights().report("a").server();
+      ObservedServer running = cluster.observationsByNode().report("a").server();
       for (int i = 0; i <= 6; i++) {
         cluster.sees("a", i % 2 == 0 ? running : new ObservedServer.Unresponsive("no answer"));
         report("a", 500);
@@ -548,7 +550,7 @@ final class ControllerTest {
 
     private void report(String node, int afterMillis) {
       now = now.plus(Duration.ofMillis(afterMillis));
-      controller.on(new ControllerInput.Reported(cluster.sights().report(node)), now);
+      controller.on(new ControllerInput.Reported(cluster.observationsByNode().report(node)), now);
     }
   }
 }

@@ -3,14 +3,14 @@ package dev.primacy.core.control;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.control.ControllerOutput.Prove;
 import dev.primacy.core.control.ControllerOutput.Send;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
@@ -114,7 +114,7 @@ final class LeasesTest {
     controller = new Controller(kept.state(), 3, new TreeMap<>());
     on(new ControllerInput.LeadershipGained(7));
     List<ControllerOutput> outputs =
-        proven(on(new ControllerInput.Reported(kept.sights().report("a"))));
+        proven(on(new ControllerInput.Reported(kept.observationsByNode().report("a"))));
     assertThat(of(Send.class, outputs))
         .isNotEmpty()
         .allSatisfy(s -> {
@@ -200,7 +200,7 @@ final class LeasesTest {
   }
 
   private List<ControllerOutput> report(long asked) {
-    AgentReport r = cluster.sights().report("a");
+    AgentReport r = cluster.observationsByNode().report("a");
     return on(
         new ControllerInput.Reported(
             new AgentReport(
@@ -213,7 +213,7 @@ final class LeasesTest {
   }
 
   private List<ControllerOutput> reportOf(String name) {
-    return on(new ControllerInput.Reported(cluster.sights().report(name)));
+    return on(new ControllerInput.Reported(cluster.observationsByNode().report(name)));
   }
 
   private List<ControllerOutput> proven(List<ControllerOutput> outputs) {

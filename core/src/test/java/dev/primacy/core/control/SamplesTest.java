@@ -108,15 +108,17 @@ final class SamplesTest {
   /** The repeated report would show a primary that writes nothing until its lease ends. */
   @Test
   void aLeaseDoesNotMakeUpForAnUnknownAge() {
-    var reign = cluster.state().reigns().getLast();
+    var primaryEpoch = cluster.state().primaryEpochs().getLast();
     var times = cluster.state().policy().times();
-    AgentReport report = cluster.sights().report("a");
+    AgentReport report = cluster.observationsByNode().report("a");
     MonoTime later = new MonoTime(now.nanos() + 500_000_000L);
 
-    var first = PrimaryWalSample.after(Optional.empty(), reign, report, times, now);
-    var repeated = PrimaryWalSample.after(first, reign, report, times, later).orElseThrow();
+    var first = PrimaryWalSample.after(Optional.empty(), primaryEpoch, report, times, now);
+    var repeated = PrimaryWalSample.after(first, primaryEpoch, report, times, later).orElseThrow();
 
-    assertThat(repeated.unseenBytes(new TreeMap<>(Map.of(reign.primary(), later)), times, later))
+    assertThat(
+            repeated.unseenBytes(
+                new TreeMap<>(Map.of(primaryEpoch.primary(), later)), times, later))
         .isEmpty();
   }
 
@@ -165,7 +167,7 @@ final class SamplesTest {
   }
 
   private void reportMadeEarlier(long nanos) {
-    AgentReport r = cluster.sights().report("a");
+    AgentReport r = cluster.observationsByNode().report("a");
     MonoTime earlier = new MonoTime(r.asked().nanos() - nanos);
     on(
         new ControllerInput.Reported(
@@ -174,7 +176,7 @@ final class SamplesTest {
   }
 
   private void report(String name) {
-    on(new ControllerInput.Reported(cluster.sights().report(name)));
+    on(new ControllerInput.Reported(cluster.observationsByNode().report(name)));
   }
 
   private void on(ControllerInput input) {

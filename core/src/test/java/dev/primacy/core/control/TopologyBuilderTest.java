@@ -8,12 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.ClusterTopology.Phase;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -129,7 +129,7 @@ class TopologyBuilderTest {
             "n1 n3",
             c -> c.settings("n2", TopologyBuilderTest::mute)),
         reads(
-            "the recruits, while nobody is in charge",
+            "the candidates, while nobody is in charge",
             "n2 n3",
             c -> c.begin().candidate("n2", "1:100").candidate("n3", "1:100")),
         reads(

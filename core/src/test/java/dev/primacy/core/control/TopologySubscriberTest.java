@@ -3,11 +3,11 @@ package dev.primacy.core.control;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.ClusterTopology.Member;
 import dev.primacy.core.cluster.ClusterTopology.Phase;
 import dev.primacy.core.cluster.ClusterTopology.Point;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import java.util.ArrayList;
@@ -90,7 +90,7 @@ class TopologySubscriberTest {
   }
 
   @Test
-  void aChangeOfTheLagIsToldApartFromOtherChanges() {
+  void aChangeOfTheLagDiffersFromOtherChanges() {
     ClusterTopology before = reading(topology(A, 1, 5), true, 10);
     ClusterTopology moreLag = reading(topology(A, 1, 5), true, 99);
     assertThat(before.equalsButForLag(moreLag)).isTrue();

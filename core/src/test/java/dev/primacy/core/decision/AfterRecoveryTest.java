@@ -1,6 +1,5 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.view.NoActionReason;
 import static dev.primacy.core.candidate.LostPrimaryClusters.election;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
@@ -13,8 +12,9 @@ import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.view.NoActionReason;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,7 +50,7 @@ final class AfterRecoveryTest {
    */
   @Test
   void whatAGivenUpNodeHoldsIsNoProof() {
-    String two = "b promoted: QuorumDetached 1, VouchedFor 1, followers c, W 1";
+    String two = "b promoted: QuorumDetached 1, QuorumIntact 1, followers c, W 1";
     ClusterBuilder cluster = returned();
     assertThat(election(cluster)).isEqualTo(two);
     assertThat(election(cluster.memory("a", m -> m.rebuilt(cluster.state().revision()))))
@@ -77,7 +77,7 @@ final class AfterRecoveryTest {
   @Test
   void aNodeThatTheRecordDoesNotKnowIsCopiedAnew() {
     ClusterBuilder cluster = trio().recovered("nobody").promised("a b c");
-    cluster.withStranger("d", aStandby().build());
+    cluster.withUnregisteredNode("d", aStandby().build());
     assertThat(registers(cluster).outdated()).isTrue();
     assertThat(registers(cluster.promised("d")).outdated()).as("it joined later").isFalse();
   }

@@ -19,7 +19,8 @@ final class AgentAcceptanceTest {
   @MethodSource("newcomers")
   void listensTo(
       String why, ClusterBuilder cluster, String node, boolean claimed, AgentAcceptance expected) {
-    assertThat(AgentAcceptance.of(cluster.state(), cluster.sights().report(node), claimed))
+    assertThat(
+            AgentAcceptance.of(cluster.state(), cluster.observationsByNode().report(node), claimed))
         .as(why)
         .isEqualTo(expected);
   }
@@ -27,42 +28,46 @@ final class AgentAcceptanceTest {
   static Stream<Arguments> newcomers() {
     return Stream.of(
         arguments(
-            "a new node", stranger(new ObservedServer.Absent()), "d", false, AgentAcceptance.OPEN),
+            "a new node",
+            unknownNode(new ObservedServer.Absent()),
+            "d",
+            false,
+            AgentAcceptance.OPEN),
         arguments(
             "a name that somebody has who lives",
-            stranger(new ObservedServer.Absent()),
+            unknownNode(new ObservedServer.Absent()),
             "d",
             true,
             AgentAcceptance.CLAIMED),
         arguments(
             "one that remembers may be the right one",
-            pair().memory("b", m -> m.birth(1)),
+            pair().memory("b", m -> m.enrolmentIndex(1)),
             "b",
             true,
             AgentAcceptance.OPEN),
         arguments(
             "data of another cluster",
-            stranger(aStandby().build()).facts("d", f -> f.systemId(5)),
+            unknownNode(aStandby().build()).facts("d", f -> f.systemId(5)),
             "d",
             false,
             AgentAcceptance.FOREIGN_DATA),
         arguments(
             "the cluster's own data, whose state file was lost",
-            stranger(aStandby().build()).facts("d", f -> f.systemId(FactsBuilder.SYSTEM_ID)),
+            unknownNode(aStandby().build()).facts("d", f -> f.systemId(FactsBuilder.SYSTEM_ID)),
             "d",
             false,
             AgentAcceptance.OPEN),
         arguments(
             "a known node whose data was exchanged is shown, not hidden",
-            pair().memory("b", m -> m.newborn()).facts("b", f -> f.systemId(5)),
+            pair().memory("b", m -> m.unenrolled()).facts("b", f -> f.systemId(5)),
             "b",
             false,
             AgentAcceptance.OPEN),
         arguments(
             "any data, where the cluster has none yet",
             aCluster()
-                .withStranger("d", new ObservedServer.Down(false))
-                .memory("d", m -> m.newborn())
+                .withUnregisteredNode("d", new ObservedServer.Down(false))
+                .memory("d", m -> m.unenrolled())
                 .facts("d", f -> f.systemId(5)),
             "d",
             false,
@@ -73,7 +78,7 @@ final class AgentAcceptanceTest {
     return aCluster().withPrimary("a").withStandby("b");
   }
 
-  private static ClusterBuilder stranger(ObservedServer server) {
-    return pair().withStranger("d", server).memory("d", m -> m.newborn());
+  private static ClusterBuilder unknownNode(ObservedServer server) {
+    return pair().withUnregisteredNode("d", server).memory("d", m -> m.unenrolled());
   }
 }

@@ -1,24 +1,24 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.view.NoActionReason;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
-import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ReplicatedCommand.ActivateRule;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Unresponsive;
 import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.view.NoActionReason;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -74,7 +74,7 @@ final class DurabilityRuleUpdaterTest {
             "NOTHING_TO_DO"),
         arguments(
             "it came back without memory: its admission is void",
-            trio().reborn("c"),
+            trio().reenrolled("c"),
             "rule 1 of (b_2)"),
         arguments(
             "it flushed more than the primary has: it acknowledges falsely",
@@ -82,7 +82,7 @@ final class DurabilityRuleUpdaterTest {
             "rule 1 of (b_2)"),
         arguments(
             "something that is no server uses its name",
-            trio().primary(p -> p.stranger("c_3", 100)),
+            trio().primary(p -> p.nonServerClient("c_3", 100)),
             "rule 1 of (b_2)"),
         arguments(
             "it falls behind, yet it streams: what it acknowledged counts",
@@ -104,7 +104,7 @@ final class DurabilityRuleUpdaterTest {
             twoOfTwo(new AsyncFallbackPolicy.Never())
                 .withNode("d", aStandby().streamingFrom("a", "d_4").build())
                 .admit("d")
-                .reborn("c")
+                .reenrolled("c")
                 .primary(p -> p.noWalsender("b_2").noWalsender("c_3").walsender("d_4", 100))
                 .missing("b", 60_000),
             "rule 2 of (b_2 d_4)"),
@@ -147,7 +147,7 @@ final class DurabilityRuleUpdaterTest {
             "NOTHING_TO_DO"),
         arguments(
             "another program streams under its name",
-            withNewcomer().primary(p -> p.stranger("c_3", 100)),
+            withNewcomer().primary(p -> p.nonServerClient("c_3", 100)),
             "NOTHING_TO_DO"),
         arguments(
             "without fsync it would lose what it acknowledged",
@@ -209,7 +209,7 @@ final class DurabilityRuleUpdaterTest {
         arguments("a single standby, gone for less", lonely(9_999), "NOTHING_TO_DO"),
         arguments(
             "its admission has been void for a moment, and its walsender is gone for long",
-            lonely(5).missing("b", 60_000).reborn("b"),
+            lonely(5).missing("b", 60_000).reenrolled("b"),
             "rule 1 of ()"),
         arguments(
             "nobody is named, for a moment",
@@ -316,7 +316,7 @@ final class DurabilityRuleUpdaterTest {
       cluster.pendingRule(1, "b c");
     }
     cluster.sees("c", new ObservedServer.Down(false));
-    assertThat(cluster.state().reigns().getLast().rules()).hasSize(4);
+    assertThat(cluster.state().primaryEpochs().getLast().rules()).hasSize(4);
     assertThat(said(cluster)).isEqualTo("WAITING_FOR_RULE");
   }
 
@@ -351,7 +351,7 @@ final class DurabilityRuleUpdaterTest {
     return DurabilityRuleUpdater.decide(cluster.view())
             instanceof Decision.Commit(ChangeRule(DurabilityRule changed))
         ? changed
-        : cluster.state().reign().orElseThrow().newestRule().rule();
+        : cluster.state().primaryEpoch().orElseThrow().newestRule().rule();
   }
 
   private static Policy policy(int required, AsyncFallbackPolicy degrade) {
@@ -406,7 +406,7 @@ final class DurabilityRuleUpdaterTest {
       case Hold(NoActionReason reason) -> reason.name();
       case Commit(ChangeRule(var rule)) -> "rule " + rule;
       case Commit(ActivateRule(long number, var floor)) -> {
-        LoggedDurabilityRule newest = cluster.state().reigns().getLast().newestRule();
+        LoggedDurabilityRule newest = cluster.state().primaryEpochs().getLast().newestRule();
         assertThat(number).isEqualTo(newest.number());
         yield "active "
             + newest.rule()

@@ -1,7 +1,5 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.view.NoActionReason;
-import dev.primacy.core.candidate.FailoverDelay;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
@@ -9,21 +7,23 @@ import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import dev.primacy.core.candidate.FailoverDelay;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.evidence.EpochCause;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.evidence.Observation;
-import dev.primacy.core.operation.Operation;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.Policy.Budget;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
+import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
-import dev.primacy.core.order.Goal;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.view.NoActionReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -132,19 +132,21 @@ final class FailoverBudgetTest {
         arguments("within the budget it does", lostAgain(TWO), "choose c"),
         arguments(
             "the old primary has started again: it is the one",
-            recruited(lostAgain(ONE), "b", "2:120"),
+            withCandidates(lostAgain(ONE), "b", "2:120"),
             "choose b"),
         arguments(
             "within the budget the best of them is",
-            recruited(lostAgain(TWO), "b", "2:120").promotion("b", PromotionPriority.PREFER_NOT),
+            withCandidates(lostAgain(TWO), "b", "2:120")
+                .promotion("b", PromotionPriority.PREFER_NOT),
             "choose c"),
         arguments(
             "the budget goes before the promotion class",
-            recruited(lostAgain(ONE), "b", "2:120").promotion("b", PromotionPriority.PREFER_NOT),
+            withCandidates(lostAgain(ONE), "b", "2:120")
+                .promotion("b", PromotionPriority.PREFER_NOT),
             "choose b"),
         arguments(
             "it has lost what a standby holds: no acknowledged commit is given up for the budget",
-            recruited(lostAgain(ONE), "b", "2:110"),
+            withCandidates(lostAgain(ONE), "b", "2:110"),
             "choose c"),
         arguments(
             "an operator lets it go on in the middle of it",
@@ -163,7 +165,7 @@ final class FailoverBudgetTest {
   }
 
   private static Optional<Goal> goalOfTheCrashed(Budget budget) {
-    ClusterBuilder cluster = recruited(lostAgain(budget), "a", "2:120");
+    ClusterBuilder cluster = withCandidates(lostAgain(budget), "a", "2:120");
     return NodeGoals.of(cluster.sees("b", new ObservedServer.Down(false)).view(), node("b"));
   }
 
@@ -231,10 +233,11 @@ final class FailoverBudgetTest {
   }
 
   private static ClusterBuilder lostAgain(ClusterBuilder cluster) {
-    return recruited(begin(cluster.silent("b", 60_000), EXIT), "c", "2:120");
+    return withCandidates(begin(cluster.silent("b", 60_000), EXIT), "c", "2:120");
   }
 
-  private static ClusterBuilder recruited(ClusterBuilder cluster, String node, String position) {
+  private static ClusterBuilder withCandidates(
+      ClusterBuilder cluster, String node, String position) {
     return cluster.promised(node).sees(node, aStandby().at(position).lineage("1:100 2").build());
   }
 

@@ -1,27 +1,27 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.view.NoActionReason;
-import dev.primacy.core.view.ClusterView;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.Policy.Automation;
 import dev.primacy.core.cluster.PromotionPriority;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginEpoch;
 import dev.primacy.core.cluster.ReplicatedCommand.Choose;
 import dev.primacy.core.cluster.ReplicatedCommand.Confirm;
-import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.NoActionReason;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -44,7 +44,7 @@ final class FailoverTest {
           the observers do not agree yet                  | SUSPECTED        | PRIMARY_SUSPECTED
           nothing is known of it                          | UNKNOWN          | PRIMARY_SUSPECTED
           its process is gone                             | CRASHED          | begin 2: a CRASHED
-          it vouches for nothing any more                 | STATE_LOST           | begin 2: a STATE_LOST
+          it is evidence for nothing any more                 | STATE_LOST           | begin 2: a STATE_LOST
           it could not be promoted                        | PROMOTION_FAILED | begin 2: a PROMOTION_FAILED
           """)
   void beginsOnlyOnAVerdict(String why, Verdict verdict, String expected) {
@@ -94,7 +94,7 @@ final class FailoverTest {
             hold),
         arguments(
             "whoever is needed has forgotten what it acknowledged",
-            trio().silent("a", 60_000).memory("c", m -> m.forgotten(50)),
+            trio().silent("a", 60_000).memory("c", m -> m.highestVoidGrant(50)),
             hold),
         arguments(
             "nobody of them may be promoted",
@@ -104,11 +104,11 @@ final class FailoverTest {
                 .silent("a", 60_000),
             hold),
         arguments(
-            "a dead standby can be started, and then vouches",
+            "a dead standby can be started, and then is evidence",
             trio().silent("a", 60_000).sees("c", new ObservedServer.Down(false)),
             begin),
         arguments(
-            "a server without data vouches for nothing",
+            "a server without data is evidence for nothing",
             trio().silent("a", 60_000).sees("c", new ObservedServer.Absent()),
             hold),
         arguments(
@@ -330,7 +330,7 @@ final class FailoverTest {
         .candidate("b", "1:100")
         .candidate("c", "1:90")
         .promised("a")
-        .choose(Reign.Origin.REINSTATED, "a", "1:120", "b c", 1);
+        .choose(PrimaryEpoch.Origin.REINSTATED, "a", "1:120", "b c", 1);
   }
 
   private static String said(ClusterBuilder cluster) {

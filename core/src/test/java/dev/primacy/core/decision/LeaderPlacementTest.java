@@ -1,18 +1,18 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.view.ClusterView;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.cluster.NodeSettings;
-import dev.primacy.core.operation.Operation;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.ViewBuilder;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.view.ClusterView;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;

@@ -1,13 +1,11 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.view.NoActionReason;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
@@ -15,8 +13,10 @@ import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
-import dev.primacy.core.order.Goal;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.view.NoActionReason;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,7 +37,7 @@ final class NodeAdmissionTest {
   void aRemovedNodeThatStillHadToBeClonedComesBackAsOutdated() {
     ClusterBuilder cluster =
         trio()
-            .withStranger("d", aStandby().build())
+            .withUnregisteredNode("d", aStandby().build())
             .memory("d", m -> m.goal(new Goal.Rebuild(7, "a:5432", 3, true)));
     assertThat(NodeAdmission.decide(cluster.view()).toString()).contains("outdated=true");
   }
@@ -53,22 +53,26 @@ final class NodeAdmissionTest {
     return Stream.of(
         arguments("everybody is known", trio(), NOTHING),
         arguments(
-            "a newcomer", trio().withStranger("d", new ObservedServer.Absent()), "register d"),
+            "a newcomer",
+            trio().withUnregisteredNode("d", new ObservedServer.Absent()),
+            "register d"),
         arguments(
-            "a newborn knows nothing yet: it enrols first",
-            trio().withStranger("d", new ObservedServer.Absent()).memory("d", m -> m.newborn()),
+            "a new agent knows nothing yet: it enrols first",
+            trio()
+                .withUnregisteredNode("d", new ObservedServer.Absent())
+                .memory("d", m -> m.unenrolled()),
             NOTHING),
         arguments(
-            "it was born again after it was registered: its rights are void",
-            trio().memory("c", m -> m.birth(50)),
+            "it was enrolled again after it was registered: its rights are void",
+            trio().memory("c", m -> m.enrolmentIndex(50)),
             "register c"),
         arguments(
             "it brings the data of another cluster",
-            trio().withStranger("d", aStandby().build()).facts("d", f -> f.systemId(5)),
+            trio().withUnregisteredNode("d", aStandby().build()).facts("d", f -> f.systemId(5)),
             NOTHING),
         arguments(
             "two agents claim the name",
-            trio().withStranger("d", new ObservedServer.Absent()).duplicate("d"),
+            trio().withUnregisteredNode("d", new ObservedServer.Absent()).duplicate("d"),
             NOTHING),
         arguments(
             "it says something else of itself: its rights stand",
@@ -76,7 +80,7 @@ final class NodeAdmissionTest {
             "describe c"),
         arguments(
             "even while an epoch begins",
-            trio().begin().withStranger("d", new ObservedServer.Absent()),
+            trio().begin().withUnregisteredNode("d", new ObservedServer.Absent()),
             "register d"));
   }
 
@@ -189,7 +193,7 @@ final class NodeAdmissionTest {
             "admit a"),
         arguments(
             "something that is no server uses its name: it gets another one",
-            trio().primary(p -> p.stranger("c_3", 100)),
+            trio().primary(p -> p.nonServerClient("c_3", 100)),
             "admit c"),
         arguments(
             "while an epoch begins nobody is admitted",
@@ -256,7 +260,7 @@ final class NodeAdmissionTest {
                 .admit("a")
                 .pendingRule(1, "a c")
                 .pendingRule(1, "c")
-                .reborn("a")
+                .reenrolled("a")
                 .promised("a")
                 .sees("a", diverged),
             "rebuild a DIVERGED"),

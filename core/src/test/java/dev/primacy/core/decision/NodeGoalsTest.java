@@ -1,6 +1,5 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.view.ClusterView;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
@@ -8,12 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.cluster.RebuildReason;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.view.ClusterView;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -82,23 +82,23 @@ final class NodeGoalsTest {
   static Stream<Arguments> afterBegin() {
     return Stream.of(
         arguments(
-            "standbys are recruited; the old primary, silent, is left alone",
+            "standbys are detached; the old primary, silent, is left alone",
             trio().begin().silent("a", 60_000),
             "a:- b:Detached c:Detached"),
         arguments(
             "it runs: it is asked to promise and go on, for it may be reinstated",
             trio().begin(),
-            "a:Pledged b:Detached c:Detached"),
+            "a:PromiseOnly b:Detached c:Detached"),
         arguments(
-            "it runs, and has forgotten its own reign: nothing to be reinstated",
-            trio().begin().memory("a", m -> m.forgotten(1)),
+            "it runs, and has forgotten its own epoch: nothing to be reinstated",
+            trio().begin().memory("a", m -> m.highestVoidGrant(1)),
             "a:Stopped b:Detached c:Detached"),
         arguments(
-            "it pledged, and is not reinstated: it stands in the way",
+            "it promised, and is not reinstated: it stands in the way",
             trio()
                 .begin()
                 .promised("a")
-                .memory("a", m -> m.goal(new Goal.Pledged()))
+                .memory("a", m -> m.goal(new Goal.PromiseOnly()))
                 .given(v -> v.operationMillis(2_000)),
             "a:Stopped b:Detached c:Detached"),
         arguments(
@@ -143,7 +143,7 @@ final class NodeGoalsTest {
                 .given(v -> v.operationMillis(2_000)),
             "a:Detached b:Detached c:Detached"),
         arguments(
-            "it is a standby by now: a recruit like any other",
+            "it is a standby by now: a candidate like any other",
             trio().begin().sees("a", aStandby().build()),
             "a:Detached b:Detached c:Detached"));
   }
@@ -185,14 +185,14 @@ final class NodeGoalsTest {
         arguments(
             "the next epoch takes all rights away; who runs may be reinstated",
             chosen().begin(),
-            "a:Detached b:Pledged c:Detached"),
+            "a:Detached b:PromiseOnly c:Detached"),
         arguments(
             "who led before a promotion was ordered is not asked to go on, though it runs",
             chosen().begin().sees("a", aPrimary().build()),
-            "a:Detached b:Pledged c:Detached"),
+            "a:Detached b:PromiseOnly c:Detached"),
         arguments(
             "reinstated, it leads the new epoch",
-            trio().begin().choose(Reign.Origin.REINSTATED, "a", "1:100", "b", 1),
+            trio().begin().choose(PrimaryEpoch.Origin.REINSTATED, "a", "1:100", "b", 1),
             "a:BePrimary(2 by 1 of (b_5)) b:BeStandby(b_5) c:Detached"));
   }
 
@@ -205,28 +205,34 @@ final class NodeGoalsTest {
   static Stream<Arguments> dependOnWhoIsAsked() {
     return Stream.of(
         arguments(
-            "a newborn enrols first, and learns what it cannot vouch for",
-            trio().withStranger("d", new ObservedServer.Absent()).memory("d", m -> m.newborn()),
+            "a new agent enrols first, and learns what it is no evidence for",
+            trio()
+                .withUnregisteredNode("d", new ObservedServer.Absent())
+                .memory("d", m -> m.unenrolled()),
             "a:BePrimary(1 by 1 of (b_2 c_3)) b:BeStandby(b_2) c:BeStandby(c_3) d:Enrol(3)"),
         arguments(
             "the volume with the state file of a known node may be mounted late",
-            trio().sees("c", new ObservedServer.Down(false)).given(v -> v.newbornFor("c", 29_000)),
+            trio()
+                .sees("c", new ObservedServer.Down(false))
+                .given(v -> v.unenrolledFor("c", 29_000)),
             "a:BePrimary(1 by 1 of (b_2 c_3)) b:BeStandby(b_2) c:-"),
         arguments(
             "after 30 s the node joins as a new one",
-            trio().sees("c", new ObservedServer.Down(false)).given(v -> v.newbornFor("c", 30_000)),
+            trio()
+                .sees("c", new ObservedServer.Down(false))
+                .given(v -> v.unenrolledFor("c", 30_000)),
             "a:BePrimary(1 by 1 of (b_2 c_3)) b:BeStandby(b_2) c:Enrol(3)"),
         arguments(
             "its server runs, and only an enrolled agent controls it",
-            trio().given(v -> v.newbornFor("c", 1)),
+            trio().given(v -> v.unenrolledFor("c", 1)),
             "a:BePrimary(1 by 1 of (b_2 c_3)) b:BeStandby(b_2) c:Enrol(3)"),
         arguments(
             "so does one whose host was set back",
             trio().setBack("c"),
             "a:BePrimary(1 by 1 of (b_2 c_3)) b:BeStandby(b_2) c:Enrol(3)"),
         arguments(
-            "born again, and not registered since: no goal of its former self",
-            trio().memory("c", m -> m.birth(50)),
+            "enrolled again, and not registered since: no goal of its former self",
+            trio().memory("c", m -> m.enrolmentIndex(50)),
             "a:BePrimary(1 by 1 of (b_2 c_3)) b:BeStandby(b_2) c:-"),
         arguments(
             "two agents claim to be it: neither is told anything",
@@ -237,12 +243,12 @@ final class NodeGoalsTest {
             trio().facts("c", f -> f.systemId(5)),
             "a:BePrimary(1 by 1 of (b_2 c_3)) b:BeStandby(b_2) c:-"),
         arguments(
-            "a newborn with the data of another cluster as well",
-            trio().facts("c", f -> f.systemId(5)).memory("c", m -> m.newborn()),
+            "a new agent with the data of another cluster as well",
+            trio().facts("c", f -> f.systemId(5)).memory("c", m -> m.unenrolled()),
             "a:BePrimary(1 by 1 of (b_2 c_3)) b:BeStandby(b_2) c:-"),
         arguments(
             "the log does not know it yet",
-            trio().withStranger("d", new ObservedServer.Absent()),
+            trio().withUnregisteredNode("d", new ObservedServer.Absent()),
             "a:BePrimary(1 by 1 of (b_2 c_3)) b:BeStandby(b_2) c:BeStandby(c_3) d:-"));
   }
 
@@ -266,17 +272,17 @@ final class NodeGoalsTest {
   }
 
   private static boolean reach(ClusterBuilder cluster, String end) {
-    return NodeGoals.reach(cluster.state()).orElseThrow().includes(Texts.at(end));
+    return NodeGoals.followLimit(cluster.state()).orElseThrow().includes(Texts.at(end));
   }
 
   @Test
-  void aPromotionIsToldWhereItMayBegin() {
+  void aPromotionGoalNamesItsStartPosition() {
     assertThat(NodeGoals.of(chosen().view(), Texts.node("b")))
         .hasValueSatisfying(goal -> {
           Goal.BePrimary lead = (Goal.BePrimary) goal;
           assertThat(lead.from()).isEqualTo(Texts.at("1:100"));
           assertThat(lead.timeline()).isEqualTo(Texts.timeline(2));
-          assertThat(lead.origin()).isEqualTo(Reign.Origin.PROMOTED);
+          assertThat(lead.origin()).isEqualTo(PrimaryEpoch.Origin.PROMOTED);
         });
   }
 
@@ -298,7 +304,7 @@ final class NodeGoalsTest {
     ClusterView view = cluster.view();
     return String.join(
         " ",
-        view.sights().keySet().stream()
+        view.observationsByNode().keySet().stream()
             .map(id -> id + ":" + NodeGoals.of(view, id).map(g -> say(g)).orElse("-"))
             .toList());
   }
@@ -308,9 +314,9 @@ final class NodeGoalsTest {
       case Goal.Enrol(long highest) -> "Enrol(" + highest + ")";
       case Goal.Bootstrap(long token) -> "Bootstrap(" + token + ")";
       case Goal.BePrimary lead -> "BePrimary(" + lead.epoch() + " by " + lead.rule() + ")";
-      case Goal.BeStandby stand -> "BeStandby(" + stand.grant() + ")";
+      case Goal.BeStandby beStandby -> "BeStandby(" + beStandby.grant() + ")";
       case Goal.Detached _ -> "Detached";
-      case Goal.Pledged _ -> "Pledged";
+      case Goal.PromiseOnly _ -> "PromiseOnly";
       case Goal.PrepareSwitchover(var lead, _) -> "PrepareSwitchover(" + lead.epoch() + ")";
       case Goal.StopPrimary _ -> "StopPrimary";
       case Goal.Stopped _ -> "Stopped";

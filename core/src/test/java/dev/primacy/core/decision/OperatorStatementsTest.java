@@ -1,8 +1,8 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.candidate.OperatorStatement;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.candidate.OperatorStatement;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;

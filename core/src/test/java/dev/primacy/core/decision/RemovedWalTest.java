@@ -1,18 +1,18 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.view.NoActionReason;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
 import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
+import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.view.NoActionReason;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -101,7 +101,7 @@ final class RemovedWalTest {
     return DurabilityRuleUpdater.decide(cluster.view())
             instanceof Decision.Commit(ChangeRule(DurabilityRule changed))
         ? changed
-        : cluster.state().reign().orElseThrow().newestRule().rule();
+        : cluster.state().primaryEpoch().orElseThrow().newestRule().rule();
   }
 
   private static ObservedServer stuck(String end) {

@@ -1,15 +1,10 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.view.NoActionReason;
-import dev.primacy.core.view.ClusterView;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.operation.OperationProblem;
-import dev.primacy.core.operation.OperationProblem.Kind;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.operation.Switchover;
-import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.decision.Decision.Hold;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.Texts;
@@ -17,6 +12,11 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.FailureDetector;
 import dev.primacy.core.observation.PrimaryAppointment;
 import dev.primacy.core.observation.VerdictWithEvidence;
+import dev.primacy.core.operation.OperationProblem;
+import dev.primacy.core.operation.OperationProblem.Kind;
+import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.NoActionReason;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -71,10 +71,10 @@ final class SlowShutdownTest {
 
   private VerdictWithEvidence judged() {
     ClusterView view = cluster.view();
-    return new FailureDetector(view.sights(), 3, view.times(), view.now())
+    return new FailureDetector(view.observationsByNode(), 3, view.times(), view.now())
         .judge(
             Texts.node("a"),
-            view.state().reigns().getLast().grant(),
+            view.state().primaryEpochs().getLast().grant(),
             PrimaryAppointment.HELD,
             Optional.empty());
   }

@@ -1,10 +1,10 @@
 package dev.primacy.core.durability;
 
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.primacy.core.cluster.AsyncFallbackPolicy;
+import dev.primacy.core.id.NodeId;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -45,12 +45,12 @@ final class DurabilityRuleTest {
   /** Checks the table in the protocol document that shows which failures (A, W) tolerates. */
   @ParameterizedTest
   @CsvSource({"1, 1, 1", "2, 1, 2", "2, 2, 1", "3, 2, 2", "4, 2, 3", "5, 3, 3", "0, 1, 0"})
-  void needsSoManyRecruits(int acknowledgers, int required, int recruits) {
+  void needsSoManyCandidates(int syncStandbys, int required, int candidates) {
     List<SyncStandbyGrant> all =
-        IntStream.rangeClosed(1, acknowledgers)
+        IntStream.rangeClosed(1, syncStandbys)
             .mapToObj(i -> new SyncStandbyGrant(new NodeId("n" + i), i))
             .toList();
-    assertThat(DurabilityRule.any(required, all).candidatesNeeded()).isEqualTo(recruits);
+    assertThat(DurabilityRule.any(required, all).candidatesNeeded()).isEqualTo(candidates);
   }
 
   @Test

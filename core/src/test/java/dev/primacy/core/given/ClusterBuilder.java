@@ -1,26 +1,26 @@
 package dev.primacy.core.given;
 
 import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.cluster.Entry;
-import dev.primacy.core.evidence.EpochCause;
-import dev.primacy.core.evidence.FencingEvidence;
-import dev.primacy.core.durability.LoggedDurabilityRule;
-import dev.primacy.core.durability.LoggedDurabilityRule.Floor;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.cluster.PromotionPriority;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.LoggedDurabilityRule.Floor;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
-import dev.primacy.core.wal.Timeline;
+import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.evidence.FencingEvidence;
+import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.evidence.Verdict;
-import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Timeline;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -35,7 +35,7 @@ import java.util.function.UnaryOperator;
 public final class ClusterBuilder {
 
   private ClusterState state;
-  private final Sights sights = new Sights();
+  private final ObservationFixtures observationsByNode = new ObservationFixtures();
   private final ViewBuilder view = new ViewBuilder();
 
   private ClusterBuilder(Policy policy) {
@@ -60,7 +60,7 @@ public final class ClusterBuilder {
 
   /** Adds a standby that streams, holds all WAL, and is in the active durability rule. */
   public ClusterBuilder withStandby(String name) {
-    String primary = state.reigns().getLast().primary().name();
+    String primary = state.primaryEpochs().getLast().primary().name();
     withNode(name, StandbyBuilder.aStandby().build());
     admit(name);
     sees(
@@ -70,7 +70,7 @@ public final class ClusterBuilder {
             .build());
     if (state.policy().required() > 0) {
       TreeSet<SyncStandbyGrant> all =
-          new TreeSet<>(state.reigns().getLast().newestRule().rule().syncStandbys());
+          new TreeSet<>(state.primaryEpochs().getLast().newestRule().rule().syncStandbys());
       all.add(grant(name));
       apply(new ReplicatedCommand.ChangeRule(DurabilityRule.any(state.policy().required(), all)));
       activate();
@@ -81,26 +81,26 @@ public final class ClusterBuilder {
   /** Adds a registered node that has no grant and reports this server. */
   public ClusterBuilder withNode(String name, ObservedServer server) {
     apply(new ReplicatedCommand.Register(Texts.node(name), NodeSettings.at(address(name))));
-    sights.add(name, server);
+    observationsByNode.add(name, server);
     return this;
   }
 
   /** Adds a node that reports this server and that the log does not know. */
-  public ClusterBuilder withStranger(String name, ObservedServer server) {
-    sights.add(name, server);
+  public ClusterBuilder withUnregisteredNode(String name, ObservedServer server) {
+    observationsByNode.add(name, server);
     return this;
   }
 
   /** Changes the settings that the node reports, but not those in the log. */
   public ClusterBuilder says(String name, NodeSettings settings) {
-    sights.settings(name, settings);
+    observationsByNode.settings(name, settings);
     return this;
   }
 
   public ClusterBuilder settings(String name, UnaryOperator<NodeSettings> change) {
     NodeSettings settings =
         change.apply(state.nodes().find(Texts.node(name)).orElseThrow().settings());
-    sights.settings(name, settings);
+    observationsByNode.settings(name, settings);
     return apply(new ReplicatedCommand.UpdateSettings(Texts.node(name), settings));
   }
 
@@ -147,19 +147,21 @@ public final class ClusterBuilder {
   public ClusterBuilder activate() {
     return apply(
         new ReplicatedCommand.ActivateRule(
-            state.reigns().getLast().newestRule().number(), Optional.empty()));
+            state.primaryEpochs().getLast().newestRule().number(), Optional.empty()));
   }
 
-  /** Sets the durability rules that may be in effect in the last primary epoch, without commands. */
+  /**
+   * Sets the durability rules that may be in effect in the last primary epoch, without commands.
+   */
   public ClusterBuilder inQuestion(List<LoggedDurabilityRule> rules) {
-    return changeReign(state.reigns().getLast().timeline(), rules);
+    return changePrimaryEpoch(state.primaryEpochs().getLast().timeline(), rules);
   }
 
-  private ClusterBuilder changeReign(Timeline timeline, List<LoggedDurabilityRule> rules) {
-    List<Reign> reigns = new ArrayList<>(state.reigns());
-    Reign last = reigns.removeLast();
-    reigns.add(
-        new Reign(
+  private ClusterBuilder changePrimaryEpoch(Timeline timeline, List<LoggedDurabilityRule> rules) {
+    List<PrimaryEpoch> primaryEpochs = new ArrayList<>(state.primaryEpochs());
+    PrimaryEpoch last = primaryEpochs.removeLast();
+    primaryEpochs.add(
+        new PrimaryEpoch(
             last.epoch(),
             last.primary(),
             last.origin(),
@@ -177,7 +179,7 @@ public final class ClusterBuilder {
             state.systemId(),
             state.epoch(),
             state.operation(),
-            reigns,
+            primaryEpochs,
             state.nodes(),
             state.lastGrant(),
             state.failovers(),
@@ -192,24 +194,29 @@ public final class ClusterBuilder {
     return apply(
         new ReplicatedCommand.BeginEpoch(
             state.epoch().next(),
-            new EpochCause(state.reigns().getLast().primary(), Verdict.CRASHED, List.of())));
+            new EpochCause(state.primaryEpochs().getLast().primary(), Verdict.CRASHED, List.of())));
   }
 
   /** Logs a promotion of {@code candidate} at this position of timeline 1. */
   public ClusterBuilder choosePromotion(
       String candidate, String position, String followers, int required) {
-    return choose(Reign.Origin.PROMOTED, candidate, position, followers, required);
+    return choose(PrimaryEpoch.Origin.PROMOTED, candidate, position, followers, required);
   }
 
   /** Logs a choice with fencing evidence against every earlier primary. */
   public ClusterBuilder choose(
-      Reign.Origin origin, String candidate, String position, String followers, int required) {
+      PrimaryEpoch.Origin origin,
+      String candidate,
+      String position,
+      String followers,
+      int required) {
     List<FencingEvidence> fences = new ArrayList<>();
-    for (Reign reign : state.reigns()) {
+    for (PrimaryEpoch primaryEpoch : state.primaryEpochs()) {
       fences.add(
-          origin == Reign.Origin.REINSTATED && reign.primary().name().equals(candidate)
-              ? new FencingEvidence.SelfChosen(reign.epoch(), reign.primary())
-              : new FencingEvidence.AgentConfirmed(reign.epoch(), reign.primary()));
+          origin == PrimaryEpoch.Origin.REINSTATED
+                  && primaryEpoch.primary().name().equals(candidate)
+              ? new FencingEvidence.SelfChosen(primaryEpoch.epoch(), primaryEpoch.primary())
+              : new FencingEvidence.AgentConfirmed(primaryEpoch.epoch(), primaryEpoch.primary()));
     }
     return apply(
         new ReplicatedCommand.Choose(
@@ -242,7 +249,7 @@ public final class ClusterBuilder {
 
   /** Tests write a timeline as its number, so the chosen one gets the id that they assume. */
   private ClusterBuilder withTimelineOfTests() {
-    Reign last = state.reigns().getLast();
+    PrimaryEpoch last = state.primaryEpochs().getLast();
     Timeline timeline = Texts.timeline(last.timeline().number());
     List<LoggedDurabilityRule> rules =
         last.rules().stream()
@@ -257,7 +264,7 @@ public final class ClusterBuilder {
                                 ? new Floor.FirstWal(timeline)
                                 : floor)))
             .toList();
-    return changeReign(timeline, rules);
+    return changePrimaryEpoch(timeline, rules);
   }
 
   /** New managers have recovered the cluster's record, and an operator has given up these nodes. */
@@ -270,30 +277,30 @@ public final class ClusterBuilder {
 
   /** Makes the node's agent find this server from now on. */
   public ClusterBuilder sees(String name, ObservedServer server) {
-    sights.facts(name, f -> f.server(server));
+    observationsByNode.facts(name, f -> f.server(server));
     return this;
   }
 
   public ClusterBuilder facts(String name, Consumer<FactsBuilder> change) {
-    sights.facts(name, change);
+    observationsByNode.facts(name, change);
     return this;
   }
 
   public ClusterBuilder memory(String name, Consumer<MemoryBuilder> change) {
-    sights.memory(name, change);
+    observationsByNode.memory(name, change);
     return this;
   }
 
   /** Changes the server of the current primary. */
   public ClusterBuilder primary(Consumer<PrimaryBuilder> change) {
-    String name = state.reigns().getLast().primary().name();
+    String name = state.primaryEpochs().getLast().primary().name();
     view.primary(change);
     return sees(name, view.primary());
   }
 
   /** The primary has loaded the newest durability rule, with its barrier at this LSN. */
   public ClusterBuilder loaded(long barrier) {
-    return primary(p -> p.loaded(state.reigns().getLast().newestRule(), barrier));
+    return primary(p -> p.loaded(state.primaryEpochs().getLast().newestRule(), barrier));
   }
 
   /** The nodes' agents have accepted an order that follows from the newest log entry. */
@@ -318,30 +325,30 @@ public final class ClusterBuilder {
 
   /** The node's agent has been silent for this long. */
   public ClusterBuilder silent(String name, long millis) {
-    sights.silent(name, millis);
+    observationsByNode.silent(name, millis);
     return this;
   }
 
   /** This manager has never heard of the node's agent. */
   public ClusterBuilder unheard(String name) {
-    sights.unheard(name);
+    observationsByNode.unheard(name);
     return this;
   }
 
   public ClusterBuilder duplicate(String name) {
-    sights.duplicate(name);
+    observationsByNode.duplicate(name);
     return this;
   }
 
   /** The node's agent has opened a new stream, but not reported over it yet. */
   public ClusterBuilder reconnected(String name) {
-    sights.reconnected(name);
+    observationsByNode.reconnected(name);
     return this;
   }
 
   /** The node's host was restored: the agent once accepted a newer order than it remembers now. */
   public ClusterBuilder setBack(String name) {
-    sights.setBack(name);
+    observationsByNode.setBack(name);
     return this;
   }
 
@@ -352,8 +359,8 @@ public final class ClusterBuilder {
   }
 
   /** The node's agent lost its state file, enrolled, and is registered again. */
-  public ClusterBuilder reborn(String name) {
-    memory(name, m -> m.birth(state.revision()).forgotten(state.lastGrant()));
+  public ClusterBuilder reenrolled(String name) {
+    memory(name, m -> m.enrolmentIndex(state.revision()).highestVoidGrant(state.lastGrant()));
     return apply(
         new ReplicatedCommand.Register(
             Texts.node(name), state.nodes().find(Texts.node(name)).orElseThrow().settings()));
@@ -373,12 +380,12 @@ public final class ClusterBuilder {
     return state;
   }
 
-  public Sights sights() {
-    return sights;
+  public ObservationFixtures observationsByNode() {
+    return observationsByNode;
   }
 
   public ClusterView view() {
-    return view.build(state, sights);
+    return view.build(state, observationsByNode);
   }
 
   public static String address(String name) {
@@ -386,6 +393,6 @@ public final class ClusterBuilder {
   }
 
   public NodeId lastPrimary() {
-    return state.reigns().getLast().primary();
+    return state.primaryEpochs().getLast().primary();
   }
 }

@@ -15,7 +15,7 @@ public final class FactsBuilder {
 
   private OptionalLong systemId = OptionalLong.of(SYSTEM_ID);
   private OptionalLong token = OptionalLong.of(0);
-  private long life = 1;
+  private long incarnation = 1;
   private boolean fsync = true;
   private ObservedServer server = StandbyBuilder.aStandby().build();
   private Optional<String> trouble = Optional.empty();
@@ -39,9 +39,9 @@ public final class FactsBuilder {
       case ObservedServer.Absent _ -> {
         systemId = OptionalLong.empty();
         token = OptionalLong.empty();
-        life = 0;
+        incarnation = 0;
       }
-      case ObservedServer.Unusable _, ObservedServer.Down _ -> life = 0;
+      case ObservedServer.Unusable _, ObservedServer.Down _ -> incarnation = 0;
       case ObservedServer.Unresponsive _, ObservedServer.Standby _, ObservedServer.Primary _ -> {}
     }
     return this;
@@ -57,8 +57,8 @@ public final class FactsBuilder {
     return this;
   }
 
-  public FactsBuilder life(long start) {
-    life = start;
+  public FactsBuilder incarnation(long start) {
+    incarnation = start;
     return this;
   }
 
@@ -84,7 +84,7 @@ public final class FactsBuilder {
 
   public LocalFacts build() {
     LocalFacts facts =
-        new LocalFacts(systemId, token, life, fsync, server, trouble).withLimits(limits);
+        new LocalFacts(systemId, token, incarnation, fsync, server, trouble).withLimits(limits);
     return shutdown.map(facts::with).orElse(facts);
   }
 }

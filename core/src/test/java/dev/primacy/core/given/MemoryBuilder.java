@@ -12,11 +12,11 @@ import dev.primacy.core.order.OrderStamp;
  */
 public final class MemoryBuilder {
 
-  private boolean born = true;
+  private boolean enrolled = true;
   private OrderStamp accepted = OrderStamp.NONE;
   private Goal goal = new Goal.Detached();
-  private long birth;
-  private long forgotten;
+  private long enrolmentIndex;
+  private long highestVoidGrant;
   private long rebuilt;
   private Epoch attempted = Epoch.NONE;
   private long token;
@@ -28,8 +28,8 @@ public final class MemoryBuilder {
     return new MemoryBuilder();
   }
 
-  public MemoryBuilder newborn() {
-    born = false;
+  public MemoryBuilder unenrolled() {
+    enrolled = false;
     return this;
   }
 
@@ -51,13 +51,13 @@ public final class MemoryBuilder {
     return this;
   }
 
-  public MemoryBuilder birth(long index) {
-    birth = index;
+  public MemoryBuilder enrolmentIndex(long index) {
+    enrolmentIndex = index;
     return this;
   }
 
-  public MemoryBuilder forgotten(long admission) {
-    forgotten = admission;
+  public MemoryBuilder highestVoidGrant(long admission) {
+    highestVoidGrant = admission;
     return this;
   }
 
@@ -83,6 +83,14 @@ public final class MemoryBuilder {
 
   public AgentMemory build() {
     return new AgentMemory(
-        born, accepted, goal, birth, forgotten, rebuilt, attempted, token, previousToken);
+        enrolled,
+        accepted,
+        goal,
+        enrolmentIndex,
+        highestVoidGrant,
+        rebuilt,
+        attempted,
+        token,
+        previousToken);
   }
 }

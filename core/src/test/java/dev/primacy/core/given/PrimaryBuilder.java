@@ -1,11 +1,11 @@
 package dev.primacy.core.given;
 
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
-import dev.primacy.core.node.ObservedServer;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -69,7 +69,7 @@ public final class PrimaryBuilder {
   }
 
   /** A program that only stores WAL streams under this name. */
-  public PrimaryBuilder stranger(String applicationName, long flushed) {
+  public PrimaryBuilder nonServerClient(String applicationName, long flushed) {
     Lsn lsn = new Lsn(flushed);
     walsenders.put(
         applicationName, new ObservedServer.Walsender(applicationName, true, lsn, lsn, Lsn.ZERO));

@@ -1,10 +1,10 @@
 package dev.primacy.core.given;
 
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
-import dev.primacy.core.node.ObservedServer;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,8 +1,8 @@
 package dev.primacy.core.given;
 
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import java.util.ArrayList;

@@ -1,21 +1,21 @@
 package dev.primacy.core.given;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.evidence.Observation;
-import dev.primacy.core.wal.Position;
 import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.evidence.Verdict;
-import dev.primacy.core.view.ClusterView;
-import dev.primacy.core.view.PoolerPause;
-import dev.primacy.core.view.UnacknowledgedWal;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.ProbeResult.Answer;
 import dev.primacy.core.observation.VerdictWithEvidence;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.PoolerPause;
+import dev.primacy.core.view.UnacknowledgedWal;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -43,7 +43,7 @@ public final class ViewBuilder {
   private OptionalLong unseenBytes = OptionalLong.of(0);
   private final SortedMap<NodeId, MonoTime> leaseEnds = new TreeMap<>();
   private final SortedMap<SyncStandbyGrant, Position> acknowledged = new TreeMap<>();
-  private final List<Consumer<Sights>> reports = new ArrayList<>();
+  private final List<Consumer<ObservationFixtures>> reports = new ArrayList<>();
 
   ViewBuilder() {}
 
@@ -123,14 +123,14 @@ public final class ViewBuilder {
   }
 
   /** The node's agent has reported for this long that it has no state file. */
-  public ViewBuilder newbornFor(String node, long millis) {
-    reports.add(sights -> sights.newbornFor(node, millis));
+  public ViewBuilder unenrolledFor(String node, long millis) {
+    reports.add(observationsByNode -> observationsByNode.unenrolledFor(node, millis));
     return this;
   }
 
   /** The agent of {@code by} has just tried to connect to the node's server. */
   public ViewBuilder asked(String node, String by, Answer answer) {
-    reports.add(sights -> sights.asked(node, by, answer));
+    reports.add(observationsByNode -> observationsByNode.asked(node, by, answer));
     return this;
   }
 
@@ -142,12 +142,12 @@ public final class ViewBuilder {
     return primary.build();
   }
 
-  ClusterView build(ClusterState state, Sights sights) {
-    reports.forEach(report -> report.accept(sights));
+  ClusterView build(ClusterState state, ObservationFixtures observationsByNode) {
+    reports.forEach(report -> report.accept(observationsByNode));
     return new ClusterView(
         state,
         state.policy().times(),
-        sights.at(NOW),
+        observationsByNode.at(NOW),
         judgement,
         suspectedSince,
         NOW,

@@ -1,9 +1,9 @@
 package dev.primacy.core.id;
 
-import dev.primacy.core.durability.SyncStandbyGrant;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.primacy.core.durability.SyncStandbyGrant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

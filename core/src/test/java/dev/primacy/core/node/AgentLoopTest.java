@@ -1,16 +1,16 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.order.Goal;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static dev.primacy.core.node.SteppedAgent.RULE;
+import static dev.primacy.core.node.SteppedAgent.beStandby;
 import static dev.primacy.core.node.SteppedAgent.lead;
 import static dev.primacy.core.node.SteppedAgent.remembering;
-import static dev.primacy.core.node.SteppedAgent.stand;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.given.PrimaryBuilder;
+import dev.primacy.core.order.Goal;
 import org.junit.jupiter.api.Test;
 
 final class AgentLoopTest {
@@ -28,12 +28,12 @@ final class AgentLoopTest {
 
   /** A standby that streams in epoch 2, and has reported that. */
   private static SteppedLoop streaming() {
-    return started(stand("1:100"), STREAMS);
+    return started(beStandby("1:100"), STREAMS);
   }
 
   @Test
   void saysNothingOfAPromiseBeforeItIsDurable() {
-    SteppedLoop loop = streaming().told(3, 50, DETACHED);
+    SteppedLoop loop = streaming().receivesOrder(3, 50, DETACHED);
     assertThat(loop.diary()).containsExactly("looks", "saves epoch 3");
     assertThat(loop.pass(10_000).diary()).as("the disk hangs").isEmpty();
     assertThat(loop.saved().diary()).containsExactly("looks", "says 3 Standby", "does Detach");
@@ -42,7 +42,7 @@ final class AgentLoopTest {
   /** Facts from before a promise say nothing about what happened since. */
   @Test
   void looksAgainAfterEachPromiseAndEachEffect() {
-    SteppedLoop loop = streaming().told(3, 50, DETACHED);
+    SteppedLoop loop = streaming().receivesOrder(3, 50, DETACHED);
     loop.saved().diary();
     assertThat(loop.finds(ALONE).finished(true).diary())
         .containsExactly("looks", "says 3 detached");
@@ -56,7 +56,7 @@ final class AgentLoopTest {
 
   @Test
   void hearsWhileItWaitsForItsDisk() {
-    SteppedLoop loop = streaming().told(3, 50, DETACHED).told(4, 60, DETACHED);
+    SteppedLoop loop = streaming().receivesOrder(3, 50, DETACHED).receivesOrder(4, 60, DETACHED);
     assertThat(loop.diary()).containsExactly("looks", "saves epoch 3");
     assertThat(loop.saved().diary()).containsExactly("looks", "says 3 Standby", "saves epoch 4");
   }
@@ -65,7 +65,9 @@ final class AgentLoopTest {
 
   private static SteppedLoop promoting() {
     SteppedLoop loop =
-        started(DETACHED, ALONE).told(2, 30, DETACHED).told(2, 31, lead(Reign.Origin.PROMOTED, 2));
+        started(DETACHED, ALONE)
+            .receivesOrder(2, 30, DETACHED)
+            .receivesOrder(2, 31, lead(PrimaryEpoch.Origin.PROMOTED, 2));
     loop.saved().saved(); // the order, and then the attempt
     assertThat(loop.diary()).endsWith("does Promote");
     return loop;
@@ -81,7 +83,7 @@ final class AgentLoopTest {
 
   @Test
   void givesUpWhatANewerOrderMadePointless() {
-    SteppedLoop loop = promoting().told(3, 50, DETACHED);
+    SteppedLoop loop = promoting().receivesOrder(3, 50, DETACHED);
     assertThat(loop.diary()).containsExactly("gives up");
     assertThat(loop.finds(new ObservedServer.Down(false)).finished(false).diary())
         .containsExactly("looks", "says 2 Down", "saves epoch 3");
@@ -97,15 +99,16 @@ final class AgentLoopTest {
   }
 
   @Test
-  void theSameOrderToldAgainDisturbsNothing() {
-    assertThat(promoting().told(2, 32, lead(Reign.Origin.PROMOTED, 2)).diary()).isEmpty();
+  void aRepeatedOrderDisturbsNothing() {
+    assertThat(promoting().receivesOrder(2, 32, lead(PrimaryEpoch.Origin.PROMOTED, 2)).diary())
+        .isEmpty();
   }
 
   // --- when ---
 
   @Test
   void looksOftenAfterItDidSomethingAndSaysOnlyWhatIsNew() {
-    SteppedLoop loop = streaming().told(3, 50, stand("1:100"));
+    SteppedLoop loop = streaming().receivesOrder(3, 50, beStandby("1:100"));
     loop.saved().diary();
     assertThat(loop.pass(40).diary()).containsExactly("looks", "looks", "looks", "looks");
     assertThat(loop.finds(ALONE).pass(10).diary()).startsWith("looks", "says 3 detached");
@@ -113,28 +116,28 @@ final class AgentLoopTest {
 
   @Test
   void looksLessOftenAtANewPrimaryOnlyWhenItTakesWrites() {
-    Goal.BePrimary lead = lead(Reign.Origin.PROMOTED, 2);
+    Goal.BePrimary lead = lead(PrimaryEpoch.Origin.PROMOTED, 2);
     PrimaryBuilder primary = aPrimary().at("2:110").lineage("1:100 2").loaded(RULE, 100);
     SteppedLoop loop = promoting().finds(primary.build()).finished(true);
     assertThat(loop.diary()).endsWith("does WriteMarker");
     loop.finished(true).diary();
     assertThat(loop.pass(10).diary()).as("the marker waits").startsWith("looks");
 
-    loop.finds(primary.marker(2).build()).finished(true).told(2, 32, lead).saved();
+    loop.finds(primary.marker(2).build()).finished(true).receivesOrder(2, 32, lead).saved();
     assertThat(looksIn100Millis(loop)).isEqualTo(2);
 
-    loop.told(2, 33, new Goal.PrepareSwitchover(lead, 0)).saved();
+    loop.receivesOrder(2, 33, new Goal.PrepareSwitchover(lead, 0)).saved();
     assertThat(looksIn100Millis(loop)).as("a switchover waits").isEqualTo(10);
   }
 
   @Test
   void looksLessOftenAtAStandbyOnlyJustAfterItFoundItsNewPrimary() {
-    SteppedLoop loop = started(DETACHED, ALONE).told(2, 31, stand("1:100")).saved();
+    SteppedLoop loop = started(DETACHED, ALONE).receivesOrder(2, 31, beStandby("1:100")).saved();
     assertThat(loop.diary()).endsWith("does Attach");
-    loop.finds(STREAMS).finished(true).told(2, 32, stand("1:100")).saved();
+    loop.finds(STREAMS).finished(true).receivesOrder(2, 32, beStandby("1:100")).saved();
     assertThat(looksIn100Millis(loop)).isEqualTo(2);
 
-    loop.pass(1000).told(2, 33, stand("1:100")).saved();
+    loop.pass(1000).receivesOrder(2, 33, beStandby("1:100")).saved();
     assertThat(looksIn100Millis(loop)).as("a switchover may wait").isEqualTo(10);
   }
 
@@ -153,7 +156,7 @@ final class AgentLoopTest {
 
   /** The managers count a possible loss from the time of a report. */
   @Test
-  void aStallDuringALookDoesNotMakeItsFactsYounger() {
+  void aStallDuringAnObservationDoesNotMakeItsFactsYounger() {
     SteppedLoop loop = streaming().looksSlowly().pass(HEARTBEAT).pass(5000).looked();
 
     assertThat(loop.reportAgeMillis()).isEqualTo(5000);
@@ -162,7 +165,7 @@ final class AgentLoopTest {
   /** The old primary of a switchover may take seconds to stop. */
   @Test
   void aStandbyIsNotIdleSoonAfterAnOrder() {
-    SteppedLoop loop = streaming().told(3, 50, stand("1:100")).saved().pass(5000);
+    SteppedLoop loop = streaming().receivesOrder(3, 50, beStandby("1:100")).saved().pass(5000);
     loop.diary();
 
     assertThat(loop.pass(4 * HEARTBEAT).diary()).filteredOn("looks"::equals).hasSize(4);
@@ -182,7 +185,7 @@ final class AgentLoopTest {
   /** The seventh pause lasts 1.3 s. Managers take an agent that is silent for so long for dead. */
   @Test
   void goesOnReportingWhileAnEffectThatFailsIsHeldBack() {
-    SteppedLoop loop = streaming().told(3, 50, DETACHED).saved();
+    SteppedLoop loop = streaming().receivesOrder(3, 50, DETACHED).saved();
     for (int failures = 1; failures < 7; failures++) {
       loop.finished(false).pass(20L << (failures - 1));
       assertThat(loop.diary()).endsWith("does Detach");
@@ -196,7 +199,8 @@ final class AgentLoopTest {
   @Test
   void goesOnReportingWhileACloneThatFailedIsHeldBack() {
     Goal rebuild = new Goal.Rebuild(50, "b:5432", 9, true);
-    SteppedLoop loop = started(rebuild, new ObservedServer.Down(false)).told(3, 50, rebuild);
+    SteppedLoop loop =
+        started(rebuild, new ObservedServer.Down(false)).receivesOrder(3, 50, rebuild);
     loop.saved().saved().finished(false); // the order, the forgotten grants, and the attempt
     assertThat(loop.diary()).endsWith("does Clone");
     assertThat(loop.pass(990).diary()).contains("says 3 Down").doesNotContain("does Clone");
@@ -205,9 +209,9 @@ final class AgentLoopTest {
 
   @Test
   void anOrderIsAReasonToTryAgainAtOnce() {
-    SteppedLoop loop = streaming().told(3, 50, DETACHED).saved().finished(false);
+    SteppedLoop loop = streaming().receivesOrder(3, 50, DETACHED).saved().finished(false);
     loop.diary();
-    assertThat(loop.told(3, 51, DETACHED).saved().diary()).endsWith("does Detach");
+    assertThat(loop.receivesOrder(3, 51, DETACHED).saved().diary()).endsWith("does Detach");
   }
 
   /**
@@ -216,7 +220,7 @@ final class AgentLoopTest {
    */
   @Test
   void waitsBeforeItDoesTheSameAgain() {
-    SteppedLoop loop = streaming().told(3, 50, DETACHED).saved().finished(true);
+    SteppedLoop loop = streaming().receivesOrder(3, 50, DETACHED).saved().finished(true);
     assertThat(loop.diary()).endsWith("looks", "does Detach");
     assertThat(loop.finished(true).diary()).isEmpty();
     assertThat(loop.pass(10).diary()).containsExactly("looks", "does Detach");

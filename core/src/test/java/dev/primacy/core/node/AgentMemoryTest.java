@@ -1,9 +1,9 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.order.Goal;
 import static dev.primacy.core.node.SteppedAgent.remembering;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.order.Goal;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
@@ -21,7 +21,8 @@ final class AgentMemoryTest {
    */
   @Test
   void dataWhoseNextTokenWasNeverWrittenStillBelongToTheNode() {
-    AgentMemory granted = memory.forgetting(9, present, REBUILD_ORDER).branding(present, GRANT);
+    AgentMemory granted =
+        memory.voidingGrants(9, present, REBUILD_ORDER).withNextToken(present, GRANT);
     assertThat(granted.owns(memory.token())).isTrue();
     assertThat(granted.owns(GRANT)).isTrue();
     assertThat(granted.owns(REBUILD_ORDER)).isFalse();
@@ -30,7 +31,7 @@ final class AgentMemoryTest {
   @Test
   void dataOfAnotherNodeAreNotAdopted() {
     long foreign = 77;
-    AgentMemory granted = memory.branding(OptionalLong.of(foreign), GRANT);
+    AgentMemory granted = memory.withNextToken(OptionalLong.of(foreign), GRANT);
     assertThat(granted.owns(foreign)).isFalse();
     assertThat(granted.owns(memory.token())).isTrue();
   }

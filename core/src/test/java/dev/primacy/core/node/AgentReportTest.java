@@ -1,14 +1,14 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.order.Incarnation;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.time.MonoTime;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -18,12 +18,13 @@ final class AgentReportTest {
 
   @Test
   void thatTimeHasPassedIsNoNews() {
-    assertThat(report(9, standby("1:100", 40)).isNews(report(1, standby("1:100", 3)))).isFalse();
+    assertThat(report(9, standby("1:100", 40)).differsFrom(report(1, standby("1:100", 3))))
+        .isFalse();
   }
 
   @Test
   void thatMoreWasReceivedIsNews() {
-    assertThat(report(9, standby("1:170", 3)).isNews(report(1, standby("1:100", 3)))).isTrue();
+    assertThat(report(9, standby("1:170", 3)).differsFrom(report(1, standby("1:100", 3)))).isTrue();
   }
 
   private static ObservedServer.Standby standby(String end, long heardMillisAgo) {

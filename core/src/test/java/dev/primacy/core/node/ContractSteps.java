@@ -3,15 +3,15 @@ package dev.primacy.core.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.wal.Lineage;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.durability.SyncStandbyGrant;
-import dev.primacy.core.wal.Timeline;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ContractWorld.Commit;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.LocalEffect.Promote;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Timeline;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -44,7 +44,7 @@ abstract class ContractSteps {
   }
 
   LocalFacts facts(String node) {
-    return server(node).look();
+    return server(node).observe();
   }
 
   ObservedServer.Standby standby(String node) {

@@ -60,7 +60,8 @@ public interface ContractWorld extends AutoCloseable {
 
   /**
    * Lets {@code standby}, which does not stream, fetch WAL from the archive, as a standby set up by
-   * hand may do. Returns when the first of it is on the standby's disk, or was requested without success.
+   * hand may do. Returns when the first of it is on the standby's disk, or was requested without
+   * success.
    */
   void restoreFromArchive(String standby);
 

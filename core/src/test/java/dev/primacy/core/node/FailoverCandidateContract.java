@@ -3,17 +3,17 @@ package dev.primacy.core.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.wal.Lineage;
-import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.durability.SyncStandbyGrant;
-import dev.primacy.core.wal.Timeline;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ContractWorld.Commit;
 import dev.primacy.core.node.ContractWorld.Hold;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Timeline;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,15 +61,15 @@ public abstract class FailoverCandidateContract extends ContractSteps {
 
   @ParameterizedTest
   @EnumSource
-  void recruitSettlesAtWhatItHoldsWithoutItsReplay(Hold hold) {
+  void candidateSettlesAtWhatItHoldsWithoutItsReplay(Hold hold) {
     Commit commit = acknowledgedBy(hold);
     Lsn acknowledged = claimed();
-    ObservedServer.Standby recruit = detach("b");
-    assertThat(recruit.end().lsn()).isGreaterThanOrEqualTo(acknowledged);
-    assertThat(recruit.end().lsn()).isLessThanOrEqualTo(primary("a").flushed());
-    assertThat(recruit.replayed()).isLessThan(recruit.end().lsn());
+    ObservedServer.Standby makeCandidate = detach("b");
+    assertThat(makeCandidate.end().lsn()).isGreaterThanOrEqualTo(acknowledged);
+    assertThat(makeCandidate.end().lsn()).isLessThanOrEqualTo(primary("a").flushed());
+    assertThat(makeCandidate.replayed()).isLessThan(makeCandidate.end().lsn());
     neverAcknowledged(world.commit("a", SMALL));
-    assertThat(standby("b").end()).isEqualTo(recruit.end());
+    assertThat(standby("b").end()).isEqualTo(makeCandidate.end());
     assertThat(standby("b").settled()).isTrue();
     assertThat(world.shows("b", commit)).isFalse();
   }
@@ -80,9 +80,9 @@ public abstract class FailoverCandidateContract extends ContractSteps {
     Commit commit = acknowledgedBy(hold);
     Commit another = acknowledged(world.commit("a", SMALL));
     world.crash("a");
-    ObservedServer.Standby recruit = detach("b");
+    ObservedServer.Standby makeCandidate = detach("b");
     perform("b", new Promote(SECOND, number(), aloneWithC()));
-    assertThat(primary("b").lineage().contains(recruit.end())).isTrue();
+    assertThat(primary("b").lineage().contains(makeCandidate.end())).isTrue();
     assertThat(world.shows("b", commit)).isTrue();
     assertThat(world.shows("b", another)).isTrue();
   }
@@ -103,7 +103,7 @@ public abstract class FailoverCandidateContract extends ContractSteps {
   /** Otherwise commits of the new primary could wait for it without end. */
   @ParameterizedTest
   @EnumSource(names = {"PAUSED", "IN_CONFLICT"})
-  void recruitWhoseReplayWasBlockedGoesOnWhenItIsAttachedAgain(Hold hold) {
+  void candidateWhoseReplayWasBlockedGoesOnWhenItIsAttachedAgain(Hold hold) {
     Commit commit = acknowledgedBy(hold);
     detach("b");
     b = new SyncStandbyGrant(new NodeId("b"), number());
@@ -113,15 +113,15 @@ public abstract class FailoverCandidateContract extends ContractSteps {
   }
 
   @Test
-  void delayedRecruitThatIsAttachedAgainReceivesNothingBeforeItsReplayEnds() {
+  void delayedCandidateThatIsAttachedAgainReceivesNothingBeforeItsReplayEnds() {
     Commit commit = acknowledgedBy(Hold.DELAYED);
-    ObservedServer.Standby recruit = detach("b");
+    ObservedServer.Standby makeCandidate = detach("b");
     b = new SyncStandbyGrant(new NodeId("b"), number());
     perform("b", new Attach(upstream(), b.number(), Lineage.FIRST));
     world.pass(LONG);
     assertThat(standby("b").receiving()).isFalse();
     // The next failover loses nothing either: the standby's end is known as well as before.
-    assertThat(detach("b").end()).isEqualTo(recruit.end());
+    assertThat(detach("b").end()).isEqualTo(makeCandidate.end());
     perform("b", new Attach(upstream(), b.number(), Lineage.FIRST));
     world.releaseReplay("b");
     world.await("b shows the row", () -> world.shows("b", commit));
@@ -131,7 +131,7 @@ public abstract class FailoverCandidateContract extends ContractSteps {
 
   @ParameterizedTest
   @EnumSource
-  void recruitThatWasRestartedSettlesWhenItsReplayEnds(Hold hold) {
+  void candidateThatWasRestartedSettlesWhenItsReplayEnds(Hold hold) {
     Commit commit = acknowledgedBy(hold);
     Lsn acknowledged = claimed();
     world.crash("a");
@@ -153,18 +153,18 @@ public abstract class FailoverCandidateContract extends ContractSteps {
   }
 
   @Test
-  void standbyThatAnArchiveFeedsIsNotDetachedBeforeItIsToldSo() {
+  void standbyThatAnArchiveFeedsIsDetachedOnlyByOrder() {
     Commit first = acknowledged(world.commit("a", SMALL));
     world.archive("a");
     world.restoreFromArchive("b");
     world.await("b shows the row", () -> world.shows("b", first));
     assertThat(standby("b").isDetached()).isFalse();
     assertThat(standby("b").settled()).isFalse();
-    ObservedServer.Standby recruit = detach("b");
+    ObservedServer.Standby makeCandidate = detach("b");
     Commit second = acknowledged(world.commit("a", SMALL));
     world.archive("a");
     world.pass(LONG);
-    assertThat(standby("b").end()).isEqualTo(recruit.end());
+    assertThat(standby("b").end()).isEqualTo(makeCandidate.end());
     perform("b", new Promote(SECOND, number(), aloneWithC()));
     assertThat(world.shows("b", first)).isTrue();
     assertThat(world.shows("b", second)).isFalse();

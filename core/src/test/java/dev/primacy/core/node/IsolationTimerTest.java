@@ -1,6 +1,5 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.order.Goal;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.node.SteppedAgent.RULE;
 import static dev.primacy.core.node.SteppedAgent.agent;
@@ -9,7 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.order.Goal;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -34,7 +34,7 @@ final class IsolationTimerTest {
   private static final String STOPS = "stops it cleanly";
 
   private static Goal.BePrimary lead(LoggedDurabilityRule rule, Optional<Duration> limit) {
-    Goal.BePrimary some = SteppedAgent.lead(Reign.Origin.PROMOTED, 2);
+    Goal.BePrimary some = SteppedAgent.lead(PrimaryEpoch.Origin.PROMOTED, 2);
     return new Goal.BePrimary(
         some.epoch(),
         some.origin(),
@@ -109,10 +109,10 @@ final class IsolationTimerTest {
 
   /** The primary promised the next epoch, and was cut off before it heard which node was chosen. */
   @Test
-  void stopsAlsoWhereItWasToldToGoOnUnderANewEpoch() {
+  void stopsAlsoAfterPromisingANewEpoch() {
     SteppedAgent agent = agent(remembering(LEAD));
     looks(agent, ALONE, 1);
-    agent.ordered(3, 5, 40, new Goal.Pledged()).step(ALONE);
+    agent.ordered(3, 5, 40, new Goal.PromiseOnly()).step(ALONE);
     assertThat(looks(agent, ALONE, 31)).isEqualTo(STOPS);
   }
 

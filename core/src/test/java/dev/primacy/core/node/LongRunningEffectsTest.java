@@ -1,21 +1,21 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.order.Goal;
-import dev.primacy.core.order.OrderStamp;
-import dev.primacy.core.order.Order;
 import static dev.primacy.core.node.SteppedAgent.lead;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.primacy.core.id.Epoch;
 import dev.primacy.core.cluster.NodeSettings;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.Order;
+import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.time.MonoTime;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 final class LongRunningEffectsTest {
 
-  private static final Goal.BePrimary LEAD = lead(Reign.Origin.PROMOTED, 2);
+  private static final Goal.BePrimary LEAD = lead(PrimaryEpoch.Origin.PROMOTED, 2);
   private static final Promote PROMOTE = new Promote(LEAD.timeline(), LEAD.number(), LEAD.rule());
   private static final Goal.Rebuild REBUILD = new Goal.Rebuild(9, "c.example:5432", 3, false);
   private static final Clone CLONE = new Clone(REBUILD.source(), REBUILD.order());
@@ -47,7 +47,7 @@ final class LongRunningEffectsTest {
         arguments("the same promotion, told once more", PROMOTE, LEAD, false),
         arguments(
             "a checkpoint comes after it", PROMOTE, new Goal.PrepareSwitchover(LEAD, 7), false),
-        arguments("another timeline", PROMOTE, lead(Reign.Origin.PROMOTED, 3), true),
+        arguments("another timeline", PROMOTE, lead(PrimaryEpoch.Origin.PROMOTED, 3), true),
         arguments("somebody else is primary", PROMOTE, new Goal.Stopped(), true),
         arguments("the same copy, told once more", CLONE, REBUILD, false),
         arguments(

@@ -1,16 +1,16 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.order.Goal;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static dev.primacy.core.node.SteppedAgent.TOKEN;
 import static dev.primacy.core.node.SteppedAgent.agent;
+import static dev.primacy.core.node.SteppedAgent.beStandby;
 import static dev.primacy.core.node.SteppedAgent.facts;
 import static dev.primacy.core.node.SteppedAgent.remembering;
-import static dev.primacy.core.node.SteppedAgent.stand;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.order.Goal;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -115,7 +115,7 @@ final class NodeControllerTableTest {
               elsewhere  detaches it
               primary 1  stops it
               primary 2  stops it
-            pledged
+            promised
               absent     rests: DATA_MISSED
               unusable   rests: AS_ORDERED
               down       rests: AS_ORDERED
@@ -161,11 +161,11 @@ final class NodeControllerTableTest {
     Map<String, Goal> goals = new LinkedHashMap<>();
     goals.put("enrol", new Goal.Enrol(6));
     goals.put("found", new Goal.Bootstrap(TOKEN));
-    goals.put("lead, promoted in epoch 2", SteppedAgent.lead(Reign.Origin.PROMOTED, 2));
-    goals.put("lead, reinstated in epoch 2", SteppedAgent.lead(Reign.Origin.REINSTATED, 1));
-    goals.put("stand", stand("1:100"));
+    goals.put("lead, promoted in epoch 2", SteppedAgent.lead(PrimaryEpoch.Origin.PROMOTED, 2));
+    goals.put("lead, reinstated in epoch 2", SteppedAgent.lead(PrimaryEpoch.Origin.REINSTATED, 1));
+    goals.put("stand", beStandby("1:100"));
     goals.put("detached", new Goal.Detached());
-    goals.put("pledged", new Goal.Pledged());
+    goals.put("promised", new Goal.PromiseOnly());
     goals.put("stopped", new Goal.Stopped());
     goals.put("rebuild", new Goal.Rebuild(50, "b:5432", 9, false));
     return goals;
@@ -191,9 +191,9 @@ final class NodeControllerTableTest {
   /** Without a session, only a start takes away its upstream for certain. */
   @Test
   void aStandbyThatLetsNobodyInIsStoppedIfItFollowsAnotherServer() {
-    Goal stand = Objects.requireNonNull(goals().get("stand"));
-    assertThat(step(stand, closed("b:5432", "a_7"))).isEqualTo("rests: NO_ANSWER");
-    assertThat(step(stand, closed("c:5432", "a_6"))).isEqualTo("stops it");
+    Goal beStandby = Objects.requireNonNull(goals().get("stand"));
+    assertThat(step(beStandby, closed("b:5432", "a_7"))).isEqualTo("rests: NO_ANSWER");
+    assertThat(step(beStandby, closed("c:5432", "a_6"))).isEqualTo("stops it");
     assertThat(step(new Goal.Detached(), closed("b:5432", "a_7"))).isEqualTo("stops it");
   }
 
@@ -205,7 +205,7 @@ final class NodeControllerTableTest {
   private static String step(Goal goal, ObservedServer server) {
     LocalFacts facts = facts(server).build();
     // The agent enrolled under the same order that it obeys now.
-    long birth = goal instanceof Goal.Enrol ? 30 : 0;
-    return agent(remembering(goal).birth(birth)).orderedAgain(facts).step(facts);
+    long enrolmentIndex = goal instanceof Goal.Enrol ? 30 : 0;
+    return agent(remembering(goal).enrolmentIndex(enrolmentIndex)).orderedAgain(facts).step(facts);
   }
 }

@@ -1,24 +1,24 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.order.Goal;
-import dev.primacy.core.order.OrderStamp;
 import static dev.primacy.core.given.MemoryBuilder.aMemory;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static dev.primacy.core.node.SteppedAgent.RULE;
 import static dev.primacy.core.node.SteppedAgent.TOKEN;
 import static dev.primacy.core.node.SteppedAgent.agent;
+import static dev.primacy.core.node.SteppedAgent.beStandby;
 import static dev.primacy.core.node.SteppedAgent.facts;
 import static dev.primacy.core.node.SteppedAgent.lead;
 import static dev.primacy.core.node.SteppedAgent.remembering;
-import static dev.primacy.core.node.SteppedAgent.stand;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.id.Epoch;
 import dev.primacy.core.durability.LoggedDurabilityRule;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.OrderStamp;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -75,9 +75,9 @@ final class NodeControllerTest {
   void anOlderOrderThatComesLateTakesNoProofAway() {
     SteppedAgent agent =
         agent(remembering(DETACHED))
-            .orderedWithProof(2, 6, 30, stand("1:100"), STANDBY)
+            .orderedWithProof(2, 6, 30, beStandby("1:100"), STANDBY)
             .orderedWithProof(
-                2, 5, 31, stand("1:100"), facts(new ObservedServer.Down(false)).build());
+                2, 5, 31, beStandby("1:100"), facts(new ObservedServer.Down(false)).build());
     assertThat(agent.step(STANDBY)).isEqualTo("remembers BeStandby");
     assertThat(agent.step(STANDBY)).isEqualTo("attaches it to b:5432 as a_7");
   }
@@ -87,9 +87,9 @@ final class NodeControllerTest {
   void theSameOrderThatComesOnceMoreFromEarlierTakesNoProofAway() {
     SteppedAgent agent =
         agent(remembering(DETACHED))
-            .orderedWithProof(2, 6, 30, stand("1:100"), STANDBY)
+            .orderedWithProof(2, 6, 30, beStandby("1:100"), STANDBY)
             .orderedWithProof(
-                2, 6, 30, stand("1:100"), facts(new ObservedServer.Down(false)).build());
+                2, 6, 30, beStandby("1:100"), facts(new ObservedServer.Down(false)).build());
     assertThat(agent.step(STANDBY)).isEqualTo("remembers BeStandby");
     assertThat(agent.step(STANDBY)).isEqualTo("attaches it to b:5432 as a_7");
   }
@@ -102,7 +102,7 @@ final class NodeControllerTest {
 
   @Test
   void promisesBeforeItActs() {
-    SteppedAgent agent = agent(remembering(stand("1:100"))).ordered(3, 5, 31, DETACHED);
+    SteppedAgent agent = agent(remembering(beStandby("1:100"))).ordered(3, 5, 31, DETACHED);
     LocalFacts attached = facts(aStandby().streamingFrom("b:5432", "a_7").build()).build();
     assertThat(agent.step(attached)).isEqualTo("remembers Detached");
     assertThat(agent.report(attached).promised()).isEqualTo(new Epoch(3));
@@ -110,60 +110,60 @@ final class NodeControllerTest {
   }
 
   @Test
-  void aNewbornObeysNothingButToEnrol() {
-    SteppedAgent agent = agent(aMemory().newborn());
-    assertThat(agent.orderedWithProof(9, 9, 99, STOPPED, newbornFacts()).step(newbornFacts()))
-        .isEqualTo("rests: NEWBORN");
+  void anUnenrolledAgentObeysOnlyEnrol() {
+    SteppedAgent agent = agent(aMemory().unenrolled());
+    assertThat(agent.orderedWithProof(9, 9, 99, STOPPED, unenrolledFacts()).step(unenrolledFacts()))
+        .isEqualTo("rests: NOT_ENROLLED");
   }
 
   @Test
-  void aNewbornEnrolsOnlyWithALeaderThatHasProvenItselfSince() {
-    SteppedAgent agent = agent(aMemory().newborn()).ordered(2, 5, 30, new Goal.Enrol(6));
-    assertThat(agent.step(newbornFacts())).isEqualTo("rests: NEWBORN");
-    agent.orderedWithProof(2, 5, 30, new Goal.Enrol(6), newbornFacts());
-    assertThat(agent.step(newbornFacts()))
+  void aNewAgentEnrolsOnlyWithALeaderProvenSinceItsStart() {
+    SteppedAgent agent = agent(aMemory().unenrolled()).ordered(2, 5, 30, new Goal.Enrol(6));
+    assertThat(agent.step(unenrolledFacts())).isEqualTo("rests: NOT_ENROLLED");
+    agent.orderedWithProof(2, 5, 30, new Goal.Enrol(6), unenrolledFacts());
+    assertThat(agent.step(unenrolledFacts()))
         .isEqualTo("remembers Enrol, forgets up to 6, attempts 2");
-    assertThat(agent.memory().vouchesFor(6)).isFalse();
-    assertThat(agent.memory().vouchesFor(7)).isTrue();
+    assertThat(agent.memory().isEvidenceFor(6)).isFalse();
+    assertThat(agent.memory().isEvidenceFor(7)).isTrue();
   }
 
   @Test
-  void itObeysNothingFromBeforeItsBirth() {
-    SteppedAgent agent = agent(aMemory().newborn());
-    agent.orderedWithProof(2, 5, 30, new Goal.Enrol(6), newbornFacts()).step(newbornFacts());
-    assertThat(agent.ordered(3, 9, 30, STOPPED).step(newbornFacts()))
+  void itObeysNothingFromBeforeItsEnrolment() {
+    SteppedAgent agent = agent(aMemory().unenrolled());
+    agent.orderedWithProof(2, 5, 30, new Goal.Enrol(6), unenrolledFacts()).step(unenrolledFacts());
+    assertThat(agent.ordered(3, 9, 30, STOPPED).step(unenrolledFacts()))
         .isEqualTo("rests: AS_ORDERED");
-    assertThat(agent.ordered(3, 9, 31, STOPPED).step(newbornFacts()))
+    assertThat(agent.ordered(3, 9, 31, STOPPED).step(unenrolledFacts()))
         .isEqualTo("remembers Stopped");
   }
 
   @Test
-  void aHostThatWasSetBackToItsBirthIsBornAgain() {
-    SteppedAgent agent = agent(remembering(new Goal.Enrol(6)).birth(30));
+  void aHostRestoredToItsEnrolmentEnrolsAgain() {
+    SteppedAgent agent = agent(remembering(new Goal.Enrol(6)).enrolmentIndex(30));
     LocalFacts standby = facts(aStandby().build()).build();
     assertThat(agent.orderedWithProof(2, 5, 30, new Goal.Enrol(6), standby).step(standby))
         .isEqualTo("rests: AS_ORDERED");
     assertThat(agent.orderedWithProof(2, 5, 33, new Goal.Enrol(6), standby).step(standby))
         .startsWith("remembers Enrol");
-    assertThat(agent.memory().birth()).isEqualTo(33);
+    assertThat(agent.memory().enrolmentIndex()).isEqualTo(33);
   }
 
   @Test
-  void aNodeBornIntoAnEpochIsNotPromotedInIt() {
-    SteppedAgent agent = agent(aMemory().newborn());
-    agent.orderedWithProof(2, 5, 30, new Goal.Enrol(6), newbornFacts()).step(newbornFacts());
-    agent.orderedWithProof(2, 5, 31, lead(Reign.Origin.PROMOTED, 2), newbornFacts());
-    assertThat(agent.step(newbornFacts())).isEqualTo("remembers BePrimary");
+  void aNodeEnrolledInAnEpochIsNotPromotedInIt() {
+    SteppedAgent agent = agent(aMemory().unenrolled());
+    agent.orderedWithProof(2, 5, 30, new Goal.Enrol(6), unenrolledFacts()).step(unenrolledFacts());
+    agent.orderedWithProof(2, 5, 31, lead(PrimaryEpoch.Origin.PROMOTED, 2), unenrolledFacts());
+    assertThat(agent.step(unenrolledFacts())).isEqualTo("remembers BePrimary");
     // The node may have been promoted before its agent lost its memory. The same timeline would
     // then begin twice (I15).
-    assertThat(agent.step(newbornFacts())).isEqualTo("stops it");
+    assertThat(agent.step(unenrolledFacts())).isEqualTo("stops it");
   }
 
   @Test
   void aMarkerThatWaitsIsReportedBetweenTwoLooksAtIt() {
     LocalFacts waiting =
         facts(aPrimary().at("2:110").lineage("1:100 2").loaded(RULE, 100).build()).build();
-    SteppedAgent agent = agent(remembering(lead(Reign.Origin.PROMOTED, 2)));
+    SteppedAgent agent = agent(remembering(lead(PrimaryEpoch.Origin.PROMOTED, 2)));
     assertThat(agent.stepAndPerform(waiting)).isEqualTo("writes the marker of 2");
     assertThat(agent.stepAndPerform(waiting)).isEqualTo("rests: MARKER_UNACKNOWLEDGED");
     assertThat(agent.stepAndPerform(waiting)).isEqualTo("writes the marker of 2");
@@ -179,8 +179,8 @@ final class NodeControllerTest {
   }
 
   @Test
-  void aNewbornVouchesForNothing() {
-    assertThat(aMemory().newborn().build().vouchesFor(1_000)).isFalse();
+  void anUnenrolledNodeIsNoEvidence() {
+    assertThat(aMemory().unenrolled().build().isEvidenceFor(1_000)).isFalse();
   }
 
   @ParameterizedTest(name = "{0}")
@@ -202,7 +202,7 @@ final class NodeControllerTest {
   }
 
   @Test
-  void dataThatAreMissingForAMomentAreNotForgotten() {
+  void dataThatAreMissingForAMomentAreNotGivenUp() {
     SteppedAgent agent = agent(remembering(DETACHED));
     LocalFacts missing = SteppedAgent.facts(new ObservedServer.Absent()).build();
     LocalFacts back = SteppedAgent.facts(aStandby().build()).build();
@@ -230,7 +230,7 @@ final class NodeControllerTest {
   @Test
   void aPrimaryWhoseTimelineBeginsBeforeTheChoiceIsStopped() {
     LocalFacts facts = facts(aPrimary().at("2:110").lineage("1:99 2").build()).build();
-    assertThat(agent(remembering(lead(Reign.Origin.PROMOTED, 2))).step(facts))
+    assertThat(agent(remembering(lead(PrimaryEpoch.Origin.PROMOTED, 2))).step(facts))
         .isEqualTo("stops it");
   }
 
@@ -238,14 +238,15 @@ final class NodeControllerTest {
   void aChosenStandbyThatHasClosedIsStopped() {
     ObservedServer closed =
         new ObservedServer.Unresponsive("locked", Optional.of(new ObservedServer.Upstream("", "")));
-    assertThat(agent(remembering(lead(Reign.Origin.PROMOTED, 2))).step(closed))
+    assertThat(agent(remembering(lead(PrimaryEpoch.Origin.PROMOTED, 2))).step(closed))
         .isEqualTo("stops it");
   }
 
   @Test
   void aPromotionThatWasTriedInAnOlderEpochMayBeTriedInThisOne() {
     SteppedAgent agent =
-        agent(remembering(lead(Reign.Origin.PROMOTED, 2)).attempted(1)).orderedAgain(STANDBY);
+        agent(remembering(lead(PrimaryEpoch.Origin.PROMOTED, 2)).attempted(1))
+            .orderedAgain(STANDBY);
     assertThat(agent.step(STANDBY)).isEqualTo("remembers BePrimary, attempts 2");
   }
 
@@ -262,7 +263,8 @@ final class NodeControllerTest {
           """)
   void promotesOnlyWhatWasChosen(String why, String end, String history, String expected) {
     LocalFacts facts = facts(aStandby().at(end).lineage(history).build()).build();
-    SteppedAgent agent = agent(remembering(lead(Reign.Origin.PROMOTED, 2))).orderedAgain(facts);
+    SteppedAgent agent =
+        agent(remembering(lead(PrimaryEpoch.Origin.PROMOTED, 2))).orderedAgain(facts);
     assertThat(agent.step(facts)).as(why).isEqualTo(expected);
   }
 
@@ -290,7 +292,7 @@ final class NodeControllerTest {
       case "rule" -> primary.loaded(RULE, 100);
       default -> throw new IllegalArgumentException(loaded);
     }
-    assertThat(agent(remembering(lead(Reign.Origin.PROMOTED, 2))).step(primary.build()))
+    assertThat(agent(remembering(lead(PrimaryEpoch.Origin.PROMOTED, 2))).step(primary.build()))
         .as(why)
         .isEqualTo(expected);
   }
@@ -308,7 +310,7 @@ final class NodeControllerTest {
           """)
   void attachesOnlyWhatIsAPrefix(String why, String end, String expected) {
     LocalFacts facts = facts(aStandby().at(end).build()).build();
-    SteppedAgent agent = agent(remembering(stand("1:100"))).orderedAgain(facts);
+    SteppedAgent agent = agent(remembering(beStandby("1:100"))).orderedAgain(facts);
     assertThat(agent.step(facts)).as(why).isEqualTo(expected);
   }
 
@@ -316,16 +318,16 @@ final class NodeControllerTest {
   void brandsTheDataBeforeItAttachesUnderANewAdmission() {
     LocalFacts facts = FactsBuilder.facts(aStandby().build()).token(5).build();
     SteppedAgent agent =
-        agent(remembering(stand("1:100")).token(5).previousToken(5)).orderedAgain(facts);
+        agent(remembering(beStandby("1:100")).token(5).previousToken(5)).orderedAgain(facts);
     assertThat(agent.step(facts)).isEqualTo("remembers BeStandby, token 7");
     assertThat(agent.step(facts)).isEqualTo("attaches it to b:5432 as a_7");
   }
 
   @Test
   void attachesPromotesAndRebuildsOnlyForALeaderThatHasProvenItself() {
-    assertThat(agent(remembering(stand("1:100"))).step(STANDBY))
+    assertThat(agent(remembering(beStandby("1:100"))).step(STANDBY))
         .isEqualTo("rests: LEADER_UNPROVEN");
-    assertThat(agent(remembering(lead(Reign.Origin.PROMOTED, 2))).step(STANDBY))
+    assertThat(agent(remembering(lead(PrimaryEpoch.Origin.PROMOTED, 2))).step(STANDBY))
         .isEqualTo("rests: LEADER_UNPROVEN");
     assertThat(agent(remembering(new Goal.Rebuild(50, "b:5432", 9, false))).step(STANDBY))
         .isEqualTo("rests: LEADER_UNPROVEN");
@@ -333,24 +335,24 @@ final class NodeControllerTest {
 
   @Test
   void aProofFromAnEarlierStartOfTheServerIsNone() {
-    SteppedAgent agent = agent(remembering(stand("1:100"))).orderedAgain(STANDBY);
-    assertThat(agent.step(facts(aStandby().build()).life(2).build()))
+    SteppedAgent agent = agent(remembering(beStandby("1:100"))).orderedAgain(STANDBY);
+    assertThat(agent.step(facts(aStandby().build()).incarnation(2).build()))
         .isEqualTo("rests: LEADER_UNPROVEN");
   }
 
   @Test
   void aServerThatSomebodyElseAttachedIsDetachedFirst() {
-    SteppedAgent agent = agent(remembering(stand("1:100"))).orderedAgain(STANDBY);
+    SteppedAgent agent = agent(remembering(beStandby("1:100"))).orderedAgain(STANDBY);
     assertThat(agent.step(facts(new ObservedServer.Down(false)).build()))
         .isEqualTo("starts it detached");
     LocalFacts startedByHand =
-        facts(aStandby().streamingFrom("b:5432", "a_7").build()).life(2).build();
+        facts(aStandby().streamingFrom("b:5432", "a_7").build()).incarnation(2).build();
     assertThat(agent.step(startedByHand)).isEqualTo("detaches it");
   }
 
   @Test
   void whatItAttachedItselfItLeavesAlone() {
-    SteppedAgent agent = agent(remembering(stand("1:100"))).orderedAgain(STANDBY);
+    SteppedAgent agent = agent(remembering(beStandby("1:100"))).orderedAgain(STANDBY);
     assertThat(agent.stepAndPerform(STANDBY)).isEqualTo("attaches it to b:5432 as a_7");
     assertThat(agent.step(aStandby().streamingFrom("b:5432", "a_7").build()))
         .isEqualTo("rests: AS_ORDERED");
@@ -358,7 +360,7 @@ final class NodeControllerTest {
 
   @Test
   void aRestartOfTheAgentAdoptsWhatRuns() {
-    SteppedAgent agent = agent(remembering(stand("1:100"))).restarted();
+    SteppedAgent agent = agent(remembering(beStandby("1:100"))).restarted();
     assertThat(agent.step(aStandby().streamingFrom("b:5432", "a_7").build()))
         .isEqualTo("rests: AS_ORDERED");
   }
@@ -369,8 +371,8 @@ final class NodeControllerTest {
         List.of(
             DETACHED,
             STOPPED,
-            stand("1:100"),
-            lead(Reign.Origin.PROMOTED, 2),
+            beStandby("1:100"),
+            lead(PrimaryEpoch.Origin.PROMOTED, 2),
             new Goal.Bootstrap(TOKEN))) {
       assertThat(agent(remembering(goal)).step(new ObservedServer.Down(true)))
           .as(goal.toString())
@@ -391,7 +393,7 @@ final class NodeControllerTest {
   /** Without it, the standby would keep the history file of a twin, and count as diverged. */
   @Test
   void anAttachNamesThePrimarysHistory() {
-    Goal.BeStandby goal = stand("1:100");
+    Goal.BeStandby goal = beStandby("1:100");
     LocalFacts standby = facts(aStandby().build()).build();
     assertThat(agent(remembering(goal)).orderedAgain(standby).next(standby))
         .isEqualTo(
@@ -402,14 +404,14 @@ final class NodeControllerTest {
                     goal.followLimit().lineage())));
   }
 
-  private static LocalFacts newbornFacts() {
+  private static LocalFacts unenrolledFacts() {
     return FactsBuilder.facts(aStandby().build()).build();
   }
 
   /** No node is promoted twice to the same timeline (I15). */
   @Nested
   final class PromotionOnce {
-    private static final Goal LEAD = lead(Reign.Origin.PROMOTED, 2);
+    private static final Goal LEAD = lead(PrimaryEpoch.Origin.PROMOTED, 2);
 
     private final SteppedAgent agent = agent(remembering(new Goal.Detached()));
 

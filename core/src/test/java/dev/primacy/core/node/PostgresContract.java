@@ -3,12 +3,9 @@ package dev.primacy.core.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Lineage;
-import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.durability.SyncStandbyGrant;
-import dev.primacy.core.wal.Timeline;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ContractWorld.Commit;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Clone;
@@ -19,6 +16,9 @@ import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.LocalEffect.WriteMarker;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Timeline;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -58,7 +58,7 @@ public abstract class PostgresContract extends ContractSteps {
   }
 
   @Test
-  void loadedRuleAsksWhomItNames() {
+  void loadedRuleWaitsForTheStandbysItNames() {
     SyncStandbyGrant b = attach("b", "a");
     load("a", DurabilityRule.any(1, List.of(b)));
     acknowledged(world.commit("a", SMALL));
@@ -161,7 +161,7 @@ public abstract class PostgresContract extends ContractSteps {
   }
 
   @Test
-  void timelinesOfOneNumberThatWereBegunByHandAreToldApart() {
+  void timelinesOfOneNumberThatWereBegunByHandDiffer() {
     attach("b", "a");
     attach("c", "a");
     acknowledged(world.commit("a", SMALL));
@@ -179,7 +179,7 @@ public abstract class PostgresContract extends ContractSteps {
     perform("b", new Stop());
     perform("b", new StartDetached());
     world.await("b has replayed what it has", () -> standby("b").settled());
-    assertThat(standby("b").end().timeline()).as("in its next life").isEqualTo(one);
+    assertThat(standby("b").end().timeline()).as("in its next incarnation").isEqualTo(one);
   }
 
   @Test
@@ -332,7 +332,7 @@ public abstract class PostgresContract extends ContractSteps {
   }
 
   @Test
-  void eachStartIsAnotherLife() {
+  void eachStartIsAnotherIncarnation() {
     long before = facts("b").incarnation();
     perform("b", new Stop());
     perform("b", new StartDetached());
@@ -368,7 +368,9 @@ public abstract class PostgresContract extends ContractSteps {
     LocalFacts once = facts(node);
     perform(node, effect);
     LocalFacts twice = facts(node);
-    assertThat(twice.incarnation()).as("the life after %s", effect).isEqualTo(once.incarnation());
+    assertThat(twice.incarnation())
+        .as("the incarnation after %s", effect)
+        .isEqualTo(once.incarnation());
     assertThat(twice.token()).isEqualTo(once.token());
     assertThat(twice.server().getClass()).isEqualTo(once.server().getClass());
     assertThat(lastingState(twice.server()))

@@ -1,6 +1,5 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.order.Goal;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static dev.primacy.core.node.SteppedAgent.agent;
@@ -10,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.given.FactsBuilder;
+import dev.primacy.core.order.Goal;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,7 +29,7 @@ final class RebuildTest {
   void forgetsBeforeItReplaces() {
     SteppedAgent agent = agent(remembering(REBUILD)).orderedAgain(DETACHED);
     assertThat(agent.step(DETACHED)).isEqualTo("remembers Rebuild, token 50, forgets up to 9");
-    assertThat(agent.memory().vouchesFor(9)).isFalse();
+    assertThat(agent.memory().isEvidenceFor(9)).isFalse();
     assertThat(agent.step(DETACHED)).isEqualTo("rewinds to b:5432");
   }
 

@@ -31,7 +31,7 @@ final class RetriesTest {
   @Test
   void waitsLongerAfterEachFailedClone() {
     List<Long> seconds = new ArrayList<>();
-    for (int attempt = 1; attempt < Retries.CLONES; attempt++) {
+    for (int attempt = 1; attempt < Retries.MAX_CLONE_ATTEMPTS; attempt++) {
       seconds.add(failAndWait(CLONE).toSeconds());
     }
     assertThat(seconds)
@@ -42,7 +42,7 @@ final class RetriesTest {
 
   @Test
   void givesUpACloneThatFailsForAnHourAndSaysSo() {
-    for (int attempt = 1; attempt < Retries.CLONES; attempt++) {
+    for (int attempt = 1; attempt < Retries.MAX_CLONE_ATTEMPTS; attempt++) {
       failAndWait(CLONE);
     }
     assertThat(said(CLONE)).isEqualTo("Clone: nobody answers");
@@ -58,10 +58,10 @@ final class RetriesTest {
 
   @Test
   void triesAgainUnderAnotherOrderAndFromAnotherSource() {
-    for (int attempt = 0; attempt < Retries.CLONES; attempt++) {
+    for (int attempt = 0; attempt < Retries.MAX_CLONE_ATTEMPTS; attempt++) {
       retries.note(CLONE, false, now);
     }
-    retries.forgive();
+    retries.resetBackoff();
     assertThat(retries.holdsBack(CLONE, now)).as("the same order once more").isTrue();
     assertThat(retries.holdsBack(new LocalEffect.Clone("b:5432", 51), now)).isFalse();
     assertThat(retries.holdsBack(new LocalEffect.Clone("c:5432", 50), now)).isFalse();
@@ -88,7 +88,7 @@ final class RetriesTest {
   void anOrderEndsThePauseOfOtherEffects() {
     retries.note(DETACH, false, now);
     assertThat(retries.holdsBack(DETACH, now)).isTrue();
-    retries.forgive();
+    retries.resetBackoff();
     assertThat(retries.holdsBack(DETACH, now)).isFalse();
   }
 
@@ -120,6 +120,9 @@ final class RetriesTest {
   }
 
   private String said(LocalEffect next) {
-    return retries.tell(new NodeControllerResult.Do(next), FACTS).trouble().orElseThrow();
+    return retries
+        .withCloneFailure(new NodeControllerResult.Do(next), FACTS)
+        .trouble()
+        .orElseThrow();
   }
 }

@@ -1,23 +1,23 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.LoggedDurabilityRule.Stage;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.given.FactsBuilder;
+import dev.primacy.core.given.MemoryBuilder;
+import dev.primacy.core.given.Texts;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
-import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.durability.LoggedDurabilityRule;
-import dev.primacy.core.durability.LoggedDurabilityRule.Stage;
-import dev.primacy.core.wal.MaxWalEndToFollow;
-import dev.primacy.core.cluster.NodeSettings;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.durability.SyncStandbyGrant;
-import dev.primacy.core.given.FactsBuilder;
-import dev.primacy.core.given.MemoryBuilder;
-import dev.primacy.core.given.Texts;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.wal.MaxWalEndToFollow;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -36,13 +36,13 @@ public final class SteppedAgent {
           Stage.ACTIVE,
           Optional.empty());
 
-  private static final long LIFE = 3;
+  private static final long INCARNATION = 3;
 
   private NodeController controller;
   private MonoTime now = new MonoTime(0);
 
   private SteppedAgent(MemoryBuilder memory) {
-    this.controller = controller(memory.build(), Optional.empty(), LIFE);
+    this.controller = controller(memory.build(), Optional.empty(), INCARNATION);
   }
 
   public static SteppedAgent agent(MemoryBuilder memory) {
@@ -59,7 +59,7 @@ public final class SteppedAgent {
   }
 
   /** The goal to be primary in epoch 2 by entry 31, with 1:100 as the recorded position. */
-  public static Goal.BePrimary lead(Reign.Origin origin, int timeline) {
+  public static Goal.BePrimary lead(PrimaryEpoch.Origin origin, int timeline) {
     return new Goal.BePrimary(
         new Epoch(2),
         origin,
@@ -72,27 +72,27 @@ public final class SteppedAgent {
   }
 
   /** The goal to stream from b as a_7, if the node's WAL left timeline 1 by this position. */
-  static Goal.BeStandby stand(String fork) {
+  static Goal.BeStandby beStandby(String fork) {
     return new Goal.BeStandby(
         "b:5432",
         new SyncStandbyGrant(Texts.node("a"), TOKEN),
         new MaxWalEndToFollow(Texts.lineage(fork + " 2"), Optional.empty()));
   }
 
-  private NodeController controller(AgentMemory memory, Optional<Lease> lease, long life) {
+  private NodeController controller(AgentMemory memory, Optional<Lease> lease, long incarnation) {
     return new NodeController(
         Texts.node("a"),
         NodeSettings.at("a:5432"),
         memory,
         lease,
-        life,
+        incarnation,
         NodeController.DATA_PATIENCE,
         Safeguards.ALL);
   }
 
   /** Ends the process, and starts another one with the same state file. */
   public SteppedAgent restarted() {
-    controller = controller(controller.memory(), controller.lease(), LIFE + 1);
+    controller = controller(controller.memory(), controller.lease(), INCARNATION + 1);
     return this;
   }
 
@@ -122,7 +122,7 @@ public final class SteppedAgent {
         new Order(
             new OrderStamp(new Epoch(epoch), term, index),
             goal,
-            Optional.of(new Incarnation(LIFE, facts.incarnation()))),
+            Optional.of(new Incarnation(INCARNATION, facts.incarnation()))),
         now);
     return this;
   }
@@ -133,7 +133,7 @@ public final class SteppedAgent {
         new Order(
             controller.memory().accepted(),
             controller.memory().goal(),
-            Optional.of(new Incarnation(LIFE, facts.incarnation()))),
+            Optional.of(new Incarnation(INCARNATION, facts.incarnation()))),
         now);
     return this;
   }
@@ -146,12 +146,13 @@ public final class SteppedAgent {
 
   /** Grants a lease that the agent requested this long ago. */
   public SteppedAgent leased(long askedMillisAgo, long lengthMillis) {
-    return leased(LIFE, askedMillisAgo, lengthMillis);
+    return leased(INCARNATION, askedMillisAgo, lengthMillis);
   }
 
   /** Grants a lease that the agent process with this number requested. */
-  public SteppedAgent leased(long life, long askedMillisAgo, long lengthMillis) {
-    Lease lease = new Lease(life, now.minusMillis(askedMillisAgo), Duration.ofMillis(lengthMillis));
+  public SteppedAgent leased(long incarnation, long askedMillisAgo, long lengthMillis) {
+    Lease lease =
+        new Lease(incarnation, now.minusMillis(askedMillisAgo), Duration.ofMillis(lengthMillis));
     AgentMemory memory = controller.memory();
     controller.offer(
         new Order(memory.accepted(), memory.goal(), Optional.empty(), Optional.of(lease)), now);
@@ -203,7 +204,7 @@ public final class SteppedAgent {
       case NodeControllerResult.Rest(var why) -> "rests: " + why;
       case NodeControllerResult.Do(var effect) -> say(effect);
       case NodeControllerResult.Remember(var memory) ->
-          memory.equals(AgentMemory.NEWBORN)
+          memory.equals(AgentMemory.UNENROLLED)
               ? "remembers nothing any more"
               : "remembers "
                   + memory.goal().getClass().getSimpleName()
@@ -216,8 +217,8 @@ public final class SteppedAgent {
     if (memory.token() != before.token()) {
       text.append(", token ").append(memory.token());
     }
-    if (memory.forgotten() != before.forgotten()) {
-      text.append(", forgets up to ").append(memory.forgotten());
+    if (memory.highestVoidGrant() != before.highestVoidGrant()) {
+      text.append(", forgets up to ").append(memory.highestVoidGrant());
     }
     if (memory.rebuilt() != before.rebuilt()) {
       text.append(", rebuilt by ").append(memory.rebuilt());

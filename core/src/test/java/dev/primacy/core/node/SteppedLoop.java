@@ -1,11 +1,11 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.order.Goal;
-import dev.primacy.core.order.Incarnation;
-import dev.primacy.core.order.OrderStamp;
-import dev.primacy.core.order.Order;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.Incarnation;
+import dev.primacy.core.order.Order;
+import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
@@ -22,7 +22,7 @@ import java.util.Optional;
  */
 final class SteppedLoop {
 
-  static final long LIFE = 3;
+  static final long INCARNATION = 3;
 
   private final AgentLoop loop;
   private final List<String> diary = new ArrayList<>();
@@ -41,7 +41,7 @@ final class SteppedLoop {
             NodeSettings.at("a:5432"),
             memory,
             Optional.empty(),
-            LIFE,
+            INCARNATION,
             NodeController.DATA_PATIENCE,
             Safeguards.ALL);
     loop = new AgentLoop(controller, AgentLoop.Pace.DEFAULT);
@@ -53,12 +53,12 @@ final class SteppedLoop {
     return this;
   }
 
-  SteppedLoop told(long epoch, long index, Goal goal) {
+  SteppedLoop receivesOrder(long epoch, long index, Goal goal) {
     Order order =
         new Order(
             new OrderStamp(new dev.primacy.core.id.Epoch(epoch), 5, index),
             goal,
-            Optional.of(new Incarnation(LIFE, facts.incarnation())));
+            Optional.of(new Incarnation(INCARNATION, facts.incarnation())));
     return take(new AgentEvent.OrderReceived(order));
   }
 
@@ -124,9 +124,9 @@ final class SteppedLoop {
 
   private void write(AgentAction action) {
     switch (action) {
-      case AgentAction.Look _ -> {
+      case AgentAction.Observe _ -> {
         diary.add("looks");
-        looks.add(new AgentEvent.LookFinished(facts));
+        looks.add(new AgentEvent.ObservationFinished(facts));
       }
       case AgentAction.Save(var memory) -> diary.add("saves epoch " + memory.accepted().epoch());
       case AgentAction.Perform(var effect) ->

@@ -2,17 +2,17 @@ package dev.primacy.core.observation;
 
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
-import static dev.primacy.core.observation.Sights.heard;
-import static dev.primacy.core.observation.Sights.report;
+import static dev.primacy.core.observation.ObservationFixtures.heard;
+import static dev.primacy.core.observation.ObservationFixtures.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.id.ManagerId;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.given.ViewBuilder;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import java.util.List;
@@ -44,7 +44,7 @@ final class FailureDetectorTest {
           its data is gone                                  | absent       | CRASHED   | agent a EXIT_REPORTED 50 ms ago
           its data is unusable                              | unusable     | CRASHED   | agent a EXIT_REPORTED 50 ms ago
           its postmaster lives and gives no answer          | unresponsive | SUSPECTED | agent a UNRESPONSIVE_REPORTED 50 ms ago
-          its agent remembers nothing                       | newborn      | STATE_LOST    | agent a MEMORY_LOST 50 ms ago
+          its agent remembers nothing                       | unenrolled      | STATE_LOST    | agent a MEMORY_LOST 50 ms ago
           its data was made anew since it was chosen        | forgetful    | STATE_LOST    | agent a MEMORY_LOST 50 ms ago
           its host was set back to an older day             | setback      | STATE_LOST    | agent a MEMORY_LOST 50 ms ago
           two hosts claim to be it                          | twice        | DUPLICATE |
@@ -68,7 +68,7 @@ final class FailureDetectorTest {
           it runs on a broken disk       | unusable | m1:rejected:9 | b:1001 | true
           before the suspicion           | unusable | m1:answered:1001 | b:1001 | false
           """)
-  void tellsWhoMeetsWhatItsAgentLostSightOf(
+  void reportsThatOthersReachAServerItsAgentCannotSee(
       String why, String agent, String probes, String heard, boolean met) {
     VerdictWithEvidence judgement = judge(agent, probes, heard, 3, true);
     assertThat(judgement.verdict()).isEqualTo(Verdict.CRASHED);
@@ -81,11 +81,11 @@ final class FailureDetectorTest {
    */
   @Test
   void whoHeardItAndFellSilentMeetsNobodyAnyMore() {
-    SortedMap<NodeId, NodeObservations> sights =
-        sights("silent", "m1:refused:9 m2:refused:9", "b:999");
-    FailureDetector then = new FailureDetector(sights, 3, Times.DEFAULT, NOW);
+    SortedMap<NodeId, NodeObservations> observationsByNode =
+        observationsByNode("silent", "m1:refused:9 m2:refused:9", "b:999");
+    FailureDetector then = new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW);
     FailureDetector later =
-        new FailureDetector(sights, 3, Times.DEFAULT, NOW.plus(Times.DEFAULT.silent()));
+        new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW.plus(Times.DEFAULT.silent()));
     Optional<MonoTime> since = Optional.of(ago(SUSPECTED_MILLIS_AGO));
     assertThat(then.judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, since).reachedByOthers())
         .isTrue();
@@ -181,9 +181,10 @@ final class FailureDetectorTest {
           """)
   void needsAMajorityWhereTheAgentHasNoAnswer(
       String why, long since, String probes, String heard, Verdict verdict) {
-    SortedMap<NodeId, NodeObservations> sights = sights("unresponsive", probes, heard);
+    SortedMap<NodeId, NodeObservations> observationsByNode =
+        observationsByNode("unresponsive", probes, heard);
     assertThat(
-            new FailureDetector(sights, 3, Times.DEFAULT, NOW)
+            new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW)
                 .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, Optional.of(ago(since)))
                 .verdict())
         .as(why)
@@ -199,10 +200,10 @@ final class FailureDetectorTest {
           not for ever                                      | 2400 | UNREACHABLE
           """)
   void givesAnAgentTimeToComeToANewManager(String why, long since, Verdict verdict) {
-    SortedMap<NodeId, NodeObservations> sights =
-        sights("never", "m1:mute:9 m2:timed_out:9", "nobody");
+    SortedMap<NodeId, NodeObservations> observationsByNode =
+        observationsByNode("never", "m1:mute:9 m2:timed_out:9", "nobody");
     assertThat(
-            new FailureDetector(sights, 3, Times.DEFAULT, NOW)
+            new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW)
                 .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, Optional.of(ago(since)))
                 .verdict())
         .as(why)
@@ -211,10 +212,10 @@ final class FailureDetectorTest {
 
   @Test
   void waitsForNoStandbyLongerThanForAnEffect() {
-    SortedMap<NodeId, NodeObservations> sights =
-        sights("silent", "m1:timed_out:9 m2:timed_out:9", "b:3000");
+    SortedMap<NodeId, NodeObservations> observationsByNode =
+        observationsByNode("silent", "m1:timed_out:9 m2:timed_out:9", "b:3000");
     assertThat(
-            new FailureDetector(sights, 3, Times.DEFAULT, NOW)
+            new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW)
                 .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, Optional.of(ago(2000)))
                 .verdict())
         .isEqualTo(Verdict.UNREACHABLE);
@@ -233,10 +234,11 @@ final class FailureDetectorTest {
           a message that is young enough does               | m1:refused:9 m2:refused:9                  | b:2000 | CUT_OFF
           """)
   void answersGrowOld(String why, String probes, String heard, Verdict verdict) {
-    SortedMap<NodeId, NodeObservations> sights = sights("silent", probes, heard);
+    SortedMap<NodeId, NodeObservations> observationsByNode =
+        observationsByNode("silent", probes, heard);
     MonoTime since = NOW.minusMillis(10_000);
     assertThat(
-            new FailureDetector(sights, 3, Times.DEFAULT, NOW)
+            new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW)
                 .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, Optional.of(since))
                 .verdict())
         .as(why)
@@ -270,11 +272,12 @@ final class FailureDetectorTest {
       String agent, String probes, String heard, int managers, boolean suspected) {
     Optional<MonoTime> since =
         suspected ? Optional.of(ago(SUSPECTED_MILLIS_AGO)) : Optional.empty();
-    return new FailureDetector(sights(agent, probes, heard), managers, Times.DEFAULT, NOW)
+    return new FailureDetector(
+            observationsByNode(agent, probes, heard), managers, Times.DEFAULT, NOW)
         .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, since);
   }
 
-  private static SortedMap<NodeId, NodeObservations> sights(
+  private static SortedMap<NodeId, NodeObservations> observationsByNode(
       String agent, String probes, String heard) {
     NodeObservations suspect = suspect(agent);
     for (String probe : Texts.words(probes)) {
@@ -286,11 +289,12 @@ final class FailureDetectorTest {
                   ProbeResult.Answer.valueOf(parts.get(1).toUpperCase(Locale.ROOT)),
                   ago(Long.parseLong(parts.get(2)))));
     }
-    SortedMap<NodeId, NodeObservations> sights = new TreeMap<>();
-    sights.put(SUSPECT, suspect);
+    SortedMap<NodeId, NodeObservations> observationsByNode = new TreeMap<>();
+    observationsByNode.put(SUSPECT, suspect);
     for (String standby : Texts.words(heard)) {
       if (standby.contains("=")) {
-        sights.computeIfPresent(SUSPECT, (_, sight) -> asked(sight, standby));
+        observationsByNode.computeIfPresent(
+            SUSPECT, (_, observations) -> asked(observations, standby));
         continue;
       }
       List<String> parts = List.of(standby.split(":", -1));
@@ -300,12 +304,12 @@ final class FailureDetectorTest {
               .streamingFrom("a:5432", id + "_2")
               .heardMillisAgo(Long.parseLong(parts.get(1)) - 100)
               .build();
-      sights.put(
+      observationsByNode.put(
           id,
           NodeObservations.NOTHING.reporting(
               report(id, server, MemoryBuilder.aMemory()), ago(100)));
     }
-    return sights;
+    return observationsByNode;
   }
 
   /** An answer is written as {@code standby=answer:milliseconds ago}. */
@@ -328,8 +332,8 @@ final class FailureDetectorTest {
       case "absent" -> heard(new ObservedServer.Absent(), memory, 50);
       case "unusable" -> heard(new ObservedServer.Unusable("half of one"), memory, 50);
       case "unresponsive" -> heard(new ObservedServer.Unresponsive("frozen"), memory, 50);
-      case "newborn" -> heard(aPrimary().build(), memory.newborn(), 50);
-      case "forgetful" -> heard(aPrimary().build(), memory.forgotten(OWN_ADMISSION), 50);
+      case "unenrolled" -> heard(aPrimary().build(), memory.unenrolled(), 50);
+      case "forgetful" -> heard(aPrimary().build(), memory.highestVoidGrant(OWN_ADMISSION), 50);
       case "setback" ->
           heard(aPrimary().build(), memory, 60)
               .reporting(report(SUSPECT, aPrimary().build(), memory.accepted(1, 1, 4)), ago(50));

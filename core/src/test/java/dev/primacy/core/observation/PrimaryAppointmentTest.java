@@ -2,7 +2,6 @@ package dev.primacy.core.observation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.evidence.Verdict;
@@ -11,9 +10,10 @@ import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.ViewBuilder;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Incarnation;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -39,17 +39,17 @@ final class PrimaryAppointmentTest {
           it starts for the first time                 | BOOTSTRAPPED | unresponsive | BECOMING_PRIMARY
           somebody else's files are in the way         | BOOTSTRAPPED | unusable     | CRASHED
           """)
-  void whoTakesUpAnOfficeIsNotJudgedAsIfItHadLeftIt(
-      String why, PrimaryAppointment office, String server, Verdict verdict) {
+  void aNodeThatIsBecomingPrimaryDoesNotCountAsFailed(
+      String why, PrimaryAppointment appointment, String server, Verdict verdict) {
     VerdictWithEvidence judgement =
-        new FailureDetector(sights(server(server)), 3, Times.DEFAULT, ViewBuilder.NOW)
-            .judge(NODE, 1, office, Optional.empty());
+        new FailureDetector(observationsByNode(server(server)), 3, Times.DEFAULT, ViewBuilder.NOW)
+            .judge(NODE, 1, appointment, Optional.empty());
     assertThat(judgement.verdict()).as(why).isEqualTo(verdict);
     assertThat(judgement.isUnsuspicious())
         .isEqualTo(verdict == Verdict.HEALTHY || verdict == Verdict.BECOMING_PRIMARY);
   }
 
-  private static SortedMap<NodeId, NodeObservations> sights(ObservedServer server) {
+  private static SortedMap<NodeId, NodeObservations> observationsByNode(ObservedServer server) {
     AgentReport report =
         new AgentReport(
             NODE,
@@ -58,9 +58,9 @@ final class PrimaryAppointmentTest {
             MemoryBuilder.aMemory().build(),
             FactsBuilder.facts(server).build(),
             ViewBuilder.NOW);
-    SortedMap<NodeId, NodeObservations> sights = new TreeMap<>();
-    sights.put(NODE, NodeObservations.NOTHING.reporting(report, ViewBuilder.NOW));
-    return sights;
+    SortedMap<NodeId, NodeObservations> observationsByNode = new TreeMap<>();
+    observationsByNode.put(NODE, NodeObservations.NOTHING.reporting(report, ViewBuilder.NOW));
+    return observationsByNode;
   }
 
   private static ObservedServer server(String word) {

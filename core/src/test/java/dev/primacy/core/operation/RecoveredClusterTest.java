@@ -1,21 +1,21 @@
 package dev.primacy.core.operation;
 
-import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.NodeSettings;
-import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.cluster.Node;
-import dev.primacy.core.id.RecoveryGeneration;
-import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.cluster.Entry;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.AllClusters.Outcome;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
+import dev.primacy.core.cluster.Node;
+import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.id.RecoveryGeneration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -43,7 +43,7 @@ final class RecoveredClusterTest {
     assertThat(after.generation()).isEqualTo(SECOND);
     assertThat(after.epoch()).isEqualTo(record.epoch());
     assertThat(after.operation()).isEqualTo(record.operation());
-    assertThat(after.reigns()).isEqualTo(record.reigns());
+    assertThat(after.primaryEpochs()).isEqualTo(record.primaryEpochs());
     assertThat(after.nodes()).isEqualTo(record.nodes());
     assertThat(after.history()).isEqualTo(record.history());
   }
@@ -67,7 +67,7 @@ final class RecoveredClusterTest {
             .find(record.id())
             .orElseThrow();
     assertThat(next.revision()).isEqualTo(after.revision() + 1);
-    assertThat(next.reigns().getLast().newestRule().number()).isEqualTo(next.revision());
+    assertThat(next.primaryEpochs().getLast().newestRule().number()).isEqualTo(next.revision());
   }
 
   /** Only a missing node may know what the managers in between have numbered. */
@@ -89,7 +89,7 @@ final class RecoveredClusterTest {
     ClusterState after = recovered("a");
     assertThat(after.epoch().number()).isGreaterThan(record.epoch().number() + 1);
     assertThat(after.operation()).isInstanceOf(Operation.ChoosingPrimary.class);
-    assertThat(after.reigns()).isEqualTo(record.reigns());
+    assertThat(after.primaryEpochs()).isEqualTo(record.primaryEpochs());
     assertThat(after.nodes().byId().values()).allMatch(node -> node.grant().isEmpty());
     assertThat(after.history().getLast().problem())
         .contains(OperationProblem.managersLost(List.of(Texts.node("a"))));
@@ -102,8 +102,8 @@ final class RecoveredClusterTest {
     assertThat(isVoid(after, "b")).isFalse();
     ReplicatedCommand again =
         new ReplicatedCommand.Register(Texts.node("a"), NodeSettings.at("a:5432"), false);
-    ClusterState reborn = after.apply(again, after.revision(), after.revision() + 1, 0);
-    assertThat(isVoid(reborn, "a")).as("also when its agent lost its memory").isTrue();
+    ClusterState reenrolled = after.apply(again, after.revision(), after.revision() + 1, 0);
+    assertThat(isVoid(reenrolled, "a")).as("also when its agent lost its memory").isTrue();
   }
 
   private static boolean isVoid(ClusterState state, String name) {

@@ -1,8 +1,5 @@
 package dev.primacy.core.order;
 
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.SteppedAgent;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static dev.primacy.core.node.SteppedAgent.RULE;
@@ -14,7 +11,10 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.SteppedAgent;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -36,12 +36,12 @@ final class LeaseTest {
           .standbyNames(DurabilityRule.SENTINEL)
           .marker(2)
           .build();
-  private static final ObservedServer ALONE_IN_CHARGE =
+  private static final ObservedServer ASYNC_PRIMARY =
       aPrimary().at("2:100").lineage("1:100 2").loaded(ALONE, 100).marker(2).build();
   private static final String STOPS = "stops it";
 
   private static Goal.BePrimary lead(LoggedDurabilityRule rule) {
-    Goal.BePrimary some = SteppedAgent.lead(Reign.Origin.PROMOTED, 2);
+    Goal.BePrimary some = SteppedAgent.lead(PrimaryEpoch.Origin.PROMOTED, 2);
     return new Goal.BePrimary(
         some.epoch(),
         some.origin(),
@@ -76,8 +76,8 @@ final class LeaseTest {
   @Test
   void aLeaseCountsFromTheAsking() {
     SteppedAgent agent = agent(remembering(LEAD)).leased(4999, 5000);
-    assertThat(agent.step(ALONE_IN_CHARGE)).isEqualTo("rests: AS_ORDERED");
-    assertThat(agent.afterMillis(1).step(ALONE_IN_CHARGE)).isEqualTo(STOPS);
+    assertThat(agent.step(ASYNC_PRIMARY)).isEqualTo("rests: AS_ORDERED");
+    assertThat(agent.afterMillis(1).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
   }
 
   @Test
@@ -90,18 +90,18 @@ final class LeaseTest {
   @Test
   void renewedItGoesOn() {
     SteppedAgent agent = agent(remembering(LEAD)).leased(0, 5000).afterMillis(4000);
-    assertThat(agent.leased(100, 5000).afterMillis(4000).step(ALONE_IN_CHARGE))
+    assertThat(agent.leased(100, 5000).afterMillis(4000).step(ASYNC_PRIMARY))
         .isEqualTo("rests: AS_ORDERED");
   }
 
   @Test
   void anOlderLeaseThatComesLateShortensNothing() {
     SteppedAgent agent = agent(remembering(LEAD)).leased(0, 5000).leased(4000, 5000);
-    assertThat(agent.afterMillis(4999).step(ALONE_IN_CHARGE)).isEqualTo("rests: AS_ORDERED");
+    assertThat(agent.afterMillis(4999).step(ASYNC_PRIMARY)).isEqualTo("rests: AS_ORDERED");
   }
 
   @Test
-  void whatAnotherLifeAskedForIsNoLease() {
+  void aLeaseOfAnotherIncarnationIsIgnored() {
     SteppedAgent agent = agent(remembering(LEAD)).leased(99, 0, 5000);
     assertThat(agent.step(WAITS)).isEqualTo("rests: NO_LEASE");
   }
@@ -113,9 +113,9 @@ final class LeaseTest {
   @Test
   void anAgentThatIsRestartedGoesOnWithItsLeaseAndNotWithoutOne() {
     SteppedAgent agent = agent(remembering(LEAD)).leased(0, 5000).restarted();
-    assertThat(agent.afterMillis(4999).step(ALONE_IN_CHARGE)).startsWith("rests");
-    assertThat(agent.afterMillis(1).step(ALONE_IN_CHARGE)).isEqualTo(STOPS);
-    assertThat(agent(remembering(LEAD)).step(ALONE_IN_CHARGE)).isEqualTo(STOPS);
+    assertThat(agent.afterMillis(4999).step(ASYNC_PRIMARY)).startsWith("rests");
+    assertThat(agent.afterMillis(1).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
+    assertThat(agent(remembering(LEAD)).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
   }
 
   @ParameterizedTest(name = "{0}")
@@ -127,15 +127,15 @@ final class LeaseTest {
 
   static Stream<Arguments> whenItIsOver() {
     return Stream.of(
-        arguments("it ends its server", LEAD, ALONE_IN_CHARGE, STOPS),
+        arguments("it ends its server", LEAD, ASYNC_PRIMARY, STOPS),
         arguments(
             "also one that does not answer", LEAD, new ObservedServer.Unresponsive("mute"), STOPS),
         arguments("also what is left of one", LEAD, new ObservedServer.Down(true), STOPS),
-        arguments("also where it was told to go on", new Goal.Pledged(), ALONE_IN_CHARGE, STOPS),
+        arguments("also where it was told to go on", new Goal.PromiseOnly(), ASYNC_PRIMARY, STOPS),
         arguments(
             "also while the rule that asks somebody is not loaded yet",
             lead(RULE),
-            ALONE_IN_CHARGE,
+            ASYNC_PRIMARY,
             STOPS),
         arguments(
             "not one that asks somebody",
@@ -152,14 +152,15 @@ final class LeaseTest {
   @Test
   void isLaidDownWhenNobodyNeedsItAnyMore() {
     SteppedAgent agent = agent(remembering(lead(RULE))).leased(0, 5000);
-    agent.step(ALONE_IN_CHARGE);
+    agent.step(ASYNC_PRIMARY);
     assertThat(agent.holdsLease()).isTrue();
     agent.step(aPrimary().at("2:100").lineage("1:100 2").loaded(RULE, 100).marker(2).build());
     assertThat(agent.holdsLease()).isFalse();
   }
 
   /**
-   * The lease has expired and the server is down, so the old lease must not affect the next primary epoch.
+   * The lease has expired and the server is down, so the old lease must not affect the next primary
+   * epoch.
    */
   @Test
   void onceTheServerIsDownTheNextLeaseCounts() {

@@ -1,19 +1,19 @@
 package dev.primacy.core.preflight;
 
-import dev.primacy.core.candidate.FailoverCandidate;
-import dev.primacy.core.candidate.CandidateRanking;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.candidate.CandidateRanking;
+import dev.primacy.core.candidate.FailoverCandidate;
 import dev.primacy.core.cluster.PromotionPriority;
-import dev.primacy.core.evidence.Ranked;
+import dev.primacy.core.evidence.RankedCandidate;
 import dev.primacy.core.evidence.Verdict;
-import dev.primacy.core.preflight.FailoverReadiness.Blocker;
-import dev.primacy.core.preflight.FailoverReadiness.Obstacle;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.preflight.FailoverReadiness.Blocker;
+import dev.primacy.core.preflight.FailoverReadiness.Obstacle;
 import dev.primacy.core.safeguard.Safeguards;
 import java.util.Map;
 import java.util.Optional;
@@ -124,11 +124,11 @@ final class FailoverReadinessTest {
   void theRankingNamesReplay() {
     cluster.sees("b", StandbyBuilder.aStandby().at("1:1000000000").replayed(800_000_000).build());
     cluster.sees("c", StandbyBuilder.aStandby().at("1:1000000000").build());
-    var candidates = FailoverCandidate.conceivable(cluster.view());
+    var candidates = FailoverCandidate.potential(cluster.view());
     assertThat(
             CandidateRanking.of(cluster.state(), candidates, Optional.empty(), Safeguards.ALL)
                 .ranking())
-        .extracting(Ranked::standing)
-        .containsExactly(Ranked.Standing.CHOSEN, Ranked.Standing.MORE_TO_REPLAY);
+        .extracting(RankedCandidate::standing)
+        .containsExactly(RankedCandidate.Standing.CHOSEN, RankedCandidate.Standing.MORE_TO_REPLAY);
   }
 }

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.evidence.Verdict;
-import dev.primacy.core.preflight.ForcedFailoverPreflight.Check;
-import dev.primacy.core.preflight.ForcedFailoverPreflight.Fencing;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.preflight.ForcedFailoverPreflight.Check;
+import dev.primacy.core.preflight.ForcedFailoverPreflight.Fencing;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -58,7 +58,7 @@ final class ForcedFailoverPreflightTest {
         .singleElement()
         .satisfies(gap -> {
           assertThat(gap.needed()).isEqualTo(2);
-          assertThat(gap.vouching()).containsExactly(Texts.node("b"));
+          assertThat(gap.intactStandbys()).containsExactly(Texts.node("b"));
         });
     assertThat(plan.seen()).contains(Texts.at("1:140"));
     assertThat(plan.held()).contains(Texts.at("1:100"));

@@ -3,15 +3,15 @@ package dev.primacy.core.preflight;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.evidence.Verdict;
-import dev.primacy.core.preflight.SwitchoverPreflight.Check;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.ProbeResult.Answer;
+import dev.primacy.core.operation.OperationProblem;
+import dev.primacy.core.preflight.SwitchoverPreflight.Check;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -49,7 +49,7 @@ final class SwitchoverPreflightTest {
   }
 
   @Test
-  void thePrimaryIsNoTargetAndNeitherIsAStranger() {
+  void neitherThePrimaryNorAnUnknownNodeIsATarget() {
     assertThat(missing("a")).containsExactly(Check.TARGET_KNOWN);
     assertThat(missing("x")).containsExactly(Check.TARGET_KNOWN);
   }
@@ -110,7 +110,7 @@ final class SwitchoverPreflightTest {
   }
 
   private Optional<OperationProblem> obstacle() {
-    return SwitchoverPreflight.hindrance(cluster.view(), Texts.node("b"));
+    return SwitchoverPreflight.firstProblem(cluster.view(), Texts.node("b"));
   }
 
   @Test

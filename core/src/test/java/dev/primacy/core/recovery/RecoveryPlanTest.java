@@ -7,12 +7,12 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Switchover;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -29,20 +29,22 @@ final class RecoveryPlanTest {
   /** The last record that each agent received, in the order in which the managers decided. */
   static final class Kept {
     private final ClusterBuilder cluster;
-    private final List<ClusterRecoverySource> testimonies = new ArrayList<>();
+    private final List<ClusterRecoverySource> sources = new ArrayList<>();
 
     Kept(ClusterBuilder cluster) {
       this.cluster = cluster;
     }
 
     /** These agents receive the current record. */
-    Kept told(String names) {
+    Kept sentTo(String names) {
       for (String name : Texts.words(names)) {
-        testimonies.removeIf(t -> t.node().name().equals(name));
+        sources.removeIf(t -> t.node().name().equals(name));
         cluster.promised(name);
-        testimonies.add(
+        sources.add(
             new ClusterRecoverySource(
-                cluster.sights().report(name), cluster.state(), cluster.state().revision() * 1000));
+                cluster.observationsByNode().report(name),
+                cluster.state(),
+                cluster.state().revision() * 1000));
       }
       return this;
     }
@@ -54,12 +56,12 @@ final class RecoveryPlanTest {
     }
 
     Kept silent(String names) {
-      testimonies.removeIf(t -> Texts.nodes(names).contains(t.node()));
+      sources.removeIf(t -> Texts.nodes(names).contains(t.node()));
       return this;
     }
 
     String plan() {
-      return RecoveryPlan.of(testimonies)
+      return RecoveryPlan.of(sources)
           .map(plan ->
               "%s of epoch %s, missing %s, doubt %s"
                   .formatted(
@@ -81,37 +83,37 @@ final class RecoveryPlanTest {
     return Stream.of(
         arguments(
             "all were told the same",
-            trio().told("a b c"),
+            trio().sentTo("a b c"),
             "Steady of epoch 1, missing [], doubt nothing"),
         arguments(
             "what nobody was told had no effect",
-            trio().told("a b c").then(ClusterBuilder::begin),
+            trio().sentTo("a b c").then(ClusterBuilder::begin),
             "Steady of epoch 1, missing [], doubt nothing"),
         arguments(
             "an agent missed the last operation",
-            trio().told("c").then(RecoveryPlanTest::failover).told("a b"),
+            trio().sentTo("c").then(RecoveryPlanTest::failover).sentTo("a b"),
             "Steady of epoch 2, missing [], doubt nothing"),
         arguments(
             "one alone knows of a newer epoch",
-            trio().told("a b c").then(ClusterBuilder::begin).told("c"),
+            trio().sentTo("a b c").then(ClusterBuilder::begin).sentTo("c"),
             "ChoosingPrimary of epoch 2, missing [], doubt nothing"),
         arguments(
             "a promotion is under way",
             trio()
-                .told("a b c")
+                .sentTo("a b c")
                 .then(ClusterBuilder::begin)
-                .told("b c")
+                .sentTo("b c")
                 .then(c -> c.choosePromotion("b", "1:100", "c", 1))
-                .told("b"),
+                .sentTo("b"),
             "Promoting of epoch 2, missing [], doubt nothing"),
         arguments(
             "a switchover is under way",
-            trio().told("a b c").then(RecoveryPlanTest::prepare).told("a"),
+            trio().sentTo("a b c").then(RecoveryPlanTest::prepare).sentTo("a"),
             "PreparingSwitchover of epoch 1, missing [], doubt nothing"),
         arguments("nobody keeps anything", trio(), "no record"),
         arguments(
             "there never was a primary, so no node holds data that could be lost",
-            new Kept(aCluster().withNode("a", new ObservedServer.Absent())).told("a"),
+            new Kept(aCluster().withNode("a", new ObservedServer.Absent())).sentTo("a"),
             "no record"));
   }
 
@@ -124,77 +126,77 @@ final class RecoveryPlanTest {
   static Stream<Arguments> doubtsWhatOnlyMissingNodesCanKnow() {
     return Stream.of(
         arguments(
-            "too few are missing to have fenced the primary", trio().told("a b c"), "c", NONE),
+            "too few are missing to have fenced the primary", trio().sentTo("a b c"), "c", NONE),
         arguments(
             "all acknowledgers are missing: one of them may be the primary by now",
-            trio().told("a b c"),
+            trio().sentTo("a b c"),
             "b c",
             "PRIMARY_REPLACEABLE"),
         arguments(
             "the primary may have been told another rule",
-            trio().told("a b c"),
+            trio().sentTo("a b c"),
             "a",
             "PRIMARY_MISSING"),
         arguments(
             "an agent was offline for weeks, and answers alone",
-            trio().told("c").then(RecoveryPlanTest::failover).told("a b"),
+            trio().sentTo("c").then(RecoveryPlanTest::failover).sentTo("a b"),
             "a b",
             "PRIMARY_MISSING"),
         arguments(
             "the one that is chosen answers, but the epoch is open",
             trio()
                 .then(ClusterBuilder::begin)
-                .told("b c")
+                .sentTo("b c")
                 .then(c -> c.choosePromotion("b", "1:100", "c", 1))
-                .told("b"),
+                .sentTo("b"),
             "a",
             "EPOCH_BEGUN"),
         arguments(
             "a switchover that has not stopped the primary changes nothing",
-            trio().then(RecoveryPlanTest::prepare).told("a b c"),
+            trio().then(RecoveryPlanTest::prepare).sentTo("a b c"),
             "c",
             NONE),
         arguments(
             "the primary was stopped for a switchover",
-            trio().then(RecoveryPlanTest::retire).told("a b c"),
+            trio().then(RecoveryPlanTest::retire).sentTo("a b c"),
             "b",
             "EPOCH_BEGUN"),
         arguments(
             "a pending rule asks fewer: they are all that is missing",
-            trio().then(c -> c.pendingRule(1, "b")).told("a b c"),
+            trio().then(c -> c.pendingRule(1, "b")).sentTo("a b c"),
             "b",
             "PRIMARY_REPLACEABLE"),
         arguments(
             "nobody acknowledges, so that only its own agent can say that the primary is down",
-            alone(Policy.ASYNC).told("a b"),
+            alone(Policy.ASYNC).sentTo("a b"),
             "b",
             NONE),
         arguments(
             "nobody acknowledges, and its lease may be over",
-            alone(Policy.ASYNC.withLease(Policy.Lease.DEFAULT)).told("a b"),
+            alone(Policy.ASYNC.withLease(Policy.Lease.DEFAULT)).sentTo("a b"),
             "b",
             "PRIMARY_REPLACEABLE"),
         arguments(
             "the primary was down: a failover may have been forced to the one missing node",
-            trio().then(c -> c.sees("a", new ObservedServer.Down(false))).told("a b c"),
+            trio().then(c -> c.sees("a", new ObservedServer.Down(false))).sentTo("a b c"),
             "c",
             "PRIMARY_STOPPED"),
         arguments(
             "the primary has lost its memory since",
-            trio().then(c -> c.memory("a", m -> m.forgotten(99))).told("a b c"),
+            trio().then(c -> c.memory("a", m -> m.highestVoidGrant(99))).sentTo("a b c"),
             "c",
             "PRIMARY_MISSING"),
         arguments(
             "the agent of another cluster of that name does not count",
-            trio().told("a b c").then(c -> c.facts("a", f -> f.systemId(5))).told("a"),
+            trio().sentTo("a b c").then(c -> c.facts("a", f -> f.systemId(5))).sentTo("a"),
             "nobody",
             "PRIMARY_MISSING"));
   }
 
   @Test
   void whatIsInDoubtIsForAnOperatorToGiveUp() {
-    Kept kept = trio().told("a b c").silent("a c");
-    RecoveryPlan plan = RecoveryPlan.of(kept.testimonies).orElseThrow();
+    Kept kept = trio().sentTo("a b c").silent("a c");
+    RecoveryPlan plan = RecoveryPlan.of(kept.sources).orElseThrow();
     assertThat(plan.isPossible(List.of())).isFalse();
     assertThat(plan.isPossible(Texts.nodes("a"))).isFalse();
     assertThatThrownBy(() -> plan.entry(Texts.nodes("a"), RecoveryGeneration.FIRST.next(1)))
@@ -205,7 +207,7 @@ final class RecoveryPlanTest {
 
   @Test
   void nobodyIsGivenUpWhereNothingIsInDoubt() {
-    RecoveryPlan plan = RecoveryPlan.of(trio().told("a b c").silent("c").testimonies).orElseThrow();
+    RecoveryPlan plan = RecoveryPlan.of(trio().sentTo("a b c").silent("c").sources).orElseThrow();
     assertThat(plan.entry(List.of(), RecoveryGeneration.FIRST.next(1)).gone()).isEmpty();
     assertThat(plan.entry(Texts.nodes("c"), RecoveryGeneration.FIRST.next(1)).gone()).isEmpty();
   }
@@ -213,11 +215,12 @@ final class RecoveryPlanTest {
   /** In an interrupted recovery, agents promise a generation that no record contains yet. */
   @Test
   void theNextGenerationIsAboveAllThatWasEverPromised() {
-    Kept kept = trio().told("a b");
+    Kept kept = trio().sentTo("a b");
     kept.cluster.memory("b", m -> m.generation(3));
     ClusterRecoverySource broken =
-        new ClusterRecoverySource(kept.cluster.sights().report("b"), kept.cluster.state(), 0);
-    assertThat(RecoveryPlan.nextGeneration(List.of(kept.testimonies.getFirst(), broken), 7))
+        new ClusterRecoverySource(
+            kept.cluster.observationsByNode().report("b"), kept.cluster.state(), 0);
+    assertThat(RecoveryPlan.nextGeneration(List.of(kept.sources.getFirst(), broken), 7))
         .isEqualTo(new RecoveryGeneration(4, 7));
   }
 
@@ -227,8 +230,8 @@ final class RecoveryPlanTest {
    */
   @Test
   void theRecordIsTakenOverAsItIs() {
-    Kept kept = trio().told("a b c").then(ClusterBuilder::begin).told("b");
-    RecoveryPlan plan = RecoveryPlan.of(kept.testimonies).orElseThrow();
+    Kept kept = trio().sentTo("a b c").then(ClusterBuilder::begin).sentTo("b");
+    RecoveryPlan plan = RecoveryPlan.of(kept.sources).orElseThrow();
     ClusterState newest = kept.cluster.state();
     assertThat(plan.record()).isEqualTo(newest);
     assertThat(plan.orderedAt()).isEqualTo(newest.revision() * 1000);

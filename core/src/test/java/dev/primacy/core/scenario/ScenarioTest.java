@@ -3,10 +3,10 @@ package dev.primacy.core.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.operation.Operation;
-import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.OperationRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,25 +50,25 @@ final class ScenarioTest {
 
   private static String play(String story) {
     List<String> lines = new ArrayList<>();
-    Scene scene = new Scene(List.of(), Policy.QUORUM);
+    ScenarioCluster cluster = new ScenarioCluster(List.of(), Policy.QUORUM);
     for (String line : story.lines().toList()) {
       if (line.startsWith(">")) {
         continue;
       }
       lines.add(line);
       if (!line.isBlank() && !line.startsWith("#")) {
-        scene = play(scene, Texts.words(line));
-        scene.diary().forEach(said -> lines.add("> " + said));
+        cluster = play(cluster, Texts.words(line));
+        cluster.diary().forEach(said -> lines.add("> " + said));
       }
     }
     return String.join("\n", lines) + "\n";
   }
 
-  private static Scene play(Scene scene, List<String> words) {
+  private static ScenarioCluster play(ScenarioCluster cluster, List<String> words) {
     String last = words.getLast();
     switch (words.getFirst()) {
       case "nodes" -> {
-        return new Scene(words.subList(1, words.size()), Policy.QUORUM);
+        return new ScenarioCluster(words.subList(1, words.size()), Policy.QUORUM);
       }
       case "cluster" -> {
         return founded(Policy.QUORUM, words);
@@ -77,41 +77,44 @@ final class ScenarioTest {
         return founded(Policy.ASYNC.withLease(Policy.Lease.DEFAULT).withLossBound(1000), words);
       }
       case "until" ->
-          must(scene.runUntil(last.equals("well") ? _ -> scene.isWell() : reached(words)), words);
-      case "for" -> scene.run(Long.parseLong(last.replace("ms", "")));
-      default -> happen(scene, words.getFirst(), String.join(" ", words.subList(1, words.size())));
+          must(
+              cluster.runUntil(last.equals("well") ? _ -> cluster.isWell() : reached(words)),
+              words);
+      case "for" -> cluster.run(Long.parseLong(last.replace("ms", "")));
+      default ->
+          happen(cluster, words.getFirst(), String.join(" ", words.subList(1, words.size())));
     }
-    return scene;
+    return cluster;
   }
 
-  private static Scene founded(Policy policy, List<String> words) {
-    Scene founded = new Scene(words.subList(1, words.size()), policy);
+  private static ScenarioCluster founded(Policy policy, List<String> words) {
+    ScenarioCluster founded = new ScenarioCluster(words.subList(1, words.size()), policy);
     must(founded.runUntil(_ -> founded.isWell()), words);
     founded.run(100);
     founded.diary();
     return founded;
   }
 
-  private static void happen(Scene scene, String who, String what) {
+  private static void happen(ScenarioCluster cluster, String who, String what) {
     if (what.startsWith("is forced")) {
-      scene.force(who, what);
+      cluster.force(who, what);
       return;
     }
     switch (what) {
-      case "leads" -> scene.lead(who);
-      case "crashes" -> scene.node(who).server.crash();
-      case "crashes with unsent WAL" -> scene.node(who).server.crashWithUnsentWal();
-      case "is wanted in charge" -> scene.switchTo(who);
-      case "never stops" -> scene.node(who).server.neverStops();
-      case "is cut off" -> scene.node(who).server.reachable(false);
-      case "is firewalled" -> scene.node(who).firewall();
-      case "is back" -> scene.node(who).comeBack();
-      case "has a silent agent" -> scene.node(who).fallSilent();
-      case "restarts its agent" -> scene.node(who).restartAgent(true);
-      case "loses its state file" -> scene.node(who).restartAgent(false);
-      case "cannot be promoted" -> scene.node(who).server.refusePromotion();
-      case "cannot be rewound" -> scene.node(who).server.refuseRewind();
-      case "loses its data" -> scene.node(who).server.loseData();
+      case "leads" -> cluster.lead(who);
+      case "crashes" -> cluster.node(who).server.crash();
+      case "crashes with unsent WAL" -> cluster.node(who).server.crashWithUnsentWal();
+      case "is wanted in charge" -> cluster.switchTo(who);
+      case "never stops" -> cluster.node(who).server.neverStops();
+      case "is cut off" -> cluster.node(who).server.reachable(false);
+      case "is firewalled" -> cluster.node(who).firewall();
+      case "is back" -> cluster.node(who).comeBack();
+      case "has a silent agent" -> cluster.node(who).fallSilent();
+      case "restarts its agent" -> cluster.node(who).restartAgent(true);
+      case "loses its state file" -> cluster.node(who).restartAgent(false);
+      case "cannot be promoted" -> cluster.node(who).server.refusePromotion();
+      case "cannot be rewound" -> cluster.node(who).server.refuseRewind();
+      case "loses its data" -> cluster.node(who).server.loseData();
       default -> throw new IllegalArgumentException("unknown sentence: " + who + " " + what);
     }
   }

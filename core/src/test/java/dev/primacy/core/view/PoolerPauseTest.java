@@ -1,13 +1,13 @@
 package dev.primacy.core.view;
 
-import dev.primacy.core.decision.SwitchoverSteps;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.decision.SwitchoverSteps;
+import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
-import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.operation.Switchover;
-import dev.primacy.core.given.ClusterBuilder;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

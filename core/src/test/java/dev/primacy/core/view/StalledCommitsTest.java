@@ -3,17 +3,17 @@ package dev.primacy.core.view;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.view.StalledCommits.Absence;
-import dev.primacy.core.view.StalledCommits.Missing;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.given.ViewBuilder;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.view.StalledCommits.Absence;
+import dev.primacy.core.view.StalledCommits.Missing;
+import dev.primacy.core.wal.Lsn;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -35,7 +35,7 @@ final class StalledCommitsTest {
   }
 
   @Test
-  void aCommitWaitsFromTheReportThatToldOfItsWal() {
+  void aCommitWaitsFromTheFirstReportOfItsWal() {
     flushed(200, 100, 150);
     hear(0);
     flushed(300, 100, 199);
@@ -65,7 +65,8 @@ final class StalledCommitsTest {
   void nobodyWaitsWhereTheRuleAsksNobody() {
     ClusterBuilder async = aCluster(Policy.ASYNC).withPrimary("a").withStandby("b");
     async.primary(p -> p.noWalsender(async.grant("b").applicationName()));
-    assertThat(UnacknowledgedWal.after(Optional.empty(), reign(async), primary(async), at(0)))
+    assertThat(
+            UnacknowledgedWal.after(Optional.empty(), primaryEpoch(async), primary(async), at(0)))
         .isEmpty();
   }
 
@@ -74,15 +75,15 @@ final class StalledCommitsTest {
   @Test
   void aShortWaitIsNotWorthTelling() {
     flushed(200, 100, 100);
-    assertThat(told(1_999)).isEmpty();
-    assertThat(told(2_000)).isPresent();
+    assertThat(reported(1_999)).isEmpty();
+    assertThat(reported(2_000)).isPresent();
   }
 
   @Test
   void saysWhichStandbysAreMissingAndWhy() {
     cluster.primary(
         p -> p.at("1:200").noWalsender(name("b")).walsender(name("c"), 100)); // its disk hangs
-    assertThat(told(4_000))
+    assertThat(reported(4_000))
         .hasValue(
             new StalledCommits(
                 Duration.ofSeconds(4),
@@ -105,10 +106,10 @@ final class StalledCommitsTest {
   @Test
   void saysNothingOfAPrimaryThatNobodyHears() {
     cluster.silent("a", 5_000);
-    assertThat(told(4_000)).isEmpty();
+    assertThat(reported(4_000)).isEmpty();
   }
 
-  private Optional<StalledCommits> told(long millis) {
+  private Optional<StalledCommits> reported(long millis) {
     return StalledCommits.of(cluster.given(v -> v.unacknowledged(200, millis)).view());
   }
 
@@ -117,7 +118,7 @@ final class StalledCommitsTest {
   }
 
   private void hear(long millis) {
-    wal = UnacknowledgedWal.after(wal, reign(cluster), primary(cluster), at(millis));
+    wal = UnacknowledgedWal.after(wal, primaryEpoch(cluster), primary(cluster), at(millis));
   }
 
   private static UnacknowledgedWal waitingFor(long end, long sinceMillis) {
@@ -128,8 +129,8 @@ final class StalledCommitsTest {
     return cluster.grant(node).applicationName();
   }
 
-  private static Reign reign(ClusterBuilder of) {
-    return of.state().reign().orElseThrow();
+  private static PrimaryEpoch primaryEpoch(ClusterBuilder of) {
+    return of.state().primaryEpoch().orElseThrow();
   }
 
   private static ObservedServer.Primary primary(ClusterBuilder of) {

@@ -1,6 +1,5 @@
 package dev.primacy.core.wal;
 
-import dev.primacy.core.id.Epoch;
 import static dev.primacy.core.given.Texts.at;
 import static dev.primacy.core.given.Texts.lineage;
 import static dev.primacy.core.given.Texts.lsn;
@@ -8,6 +7,7 @@ import static dev.primacy.core.given.Texts.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.primacy.core.id.Epoch;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -103,7 +103,7 @@ final class LineageTest {
           nothing in common, with forks                      | 2:90 3       | 1:90 3       |
           """)
   void partsWhereTheOtherWentAnotherWay(String why, String history, String other, String parting) {
-    assertThat(lineage(history).partsFrom(lineage(other)))
+    assertThat(lineage(history).divergenceFrom(lineage(other)))
         .as(why)
         .isEqualTo(Optional.ofNullable(parting).map(t -> at(t)));
   }

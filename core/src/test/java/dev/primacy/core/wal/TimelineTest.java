@@ -1,9 +1,9 @@
 package dev.primacy.core.wal;
 
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.id.RecoveryGeneration;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.RecoveryGeneration;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 

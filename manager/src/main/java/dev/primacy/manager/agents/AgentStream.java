@@ -38,7 +38,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
   private boolean ended;
   private volatile AgentStreams.@Nullable Key key;
   private volatile long instance;
-  private volatile boolean born;
+  private volatile boolean enrolled;
   private volatile long heardAt = System.nanoTime();
   // When the agent's reports were last confirmed. Only the stream's own thread uses this.
   private long answeredAt = System.nanoTime() - ANSWER_NANOS;
@@ -67,7 +67,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
   }
 
   boolean hasStateFile() {
-    return born;
+    return enrolled;
   }
 
   Optional<CertificateStatus> certificate() {
@@ -104,12 +104,12 @@ final class AgentStream implements StreamObserver<AgentMessage> {
         var hello = message.getHello();
         instance = hello.getInstance();
         address = hello.getSettings().getAddress();
-        streams.greeted(this, hello).ifPresent(named -> key = named);
+        streams.helloReceived(this, hello).ifPresent(named -> key = named);
       }
       case REPORT -> report(message.getReport());
       case ANSWERED -> answered(message.getAnswered());
       case INSPECTED -> inspected(message.getInspected());
-      case RECORD -> told(message.getRecord());
+      case RECORD -> recordReceived(message.getRecord());
       case CERTIFICATE -> certificate = Optional.of(message.getCertificate());
       case KIND_NOT_SET -> {} // from a newer build
     }
@@ -122,11 +122,11 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     }
     Optional<AgentReport> report = ReportMapper.read(message);
     if (report.isPresent()) {
-      born = report.get().memory().born();
+      enrolled = report.get().memory().enrolled();
       measureInterval();
       latest = report;
       streams.reported(this, from, report.get(), message.getDetails());
-      sayHeard(from, report.get());
+      acknowledgeReport(from, report.get());
     }
   }
 
@@ -137,7 +137,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     reportedAt = heardAt;
   }
 
-  private void sayHeard(AgentStreams.Key from, AgentReport last) {
+  private void acknowledgeReport(AgentStreams.Key from, AgentReport last) {
     long now = System.nanoTime();
     boolean seldom = answeredAsFollower && last.server() instanceof ObservedServer.Standby;
     if (now - answeredAt >= (seldom ? FOLLOWER_TO_STANDBY_NANOS : ANSWER_NANOS)) {
@@ -166,7 +166,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     }
   }
 
-  private void told(KeptRecord record) {
+  private void recordReceived(KeptRecord record) {
     AgentStreams.Key from = key;
     if (from != null) {
       streams.recordReceived(from, record);

@@ -1,7 +1,5 @@
 package dev.primacy.manager.agents;
 
-import dev.primacy.manager.rpc.CallerCheck;
-import dev.primacy.manager.config.OtherManagers;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.AgentServiceGrpc;
@@ -17,20 +15,22 @@ import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.TellRecord;
 import dev.primacy.api.v1.Welcome;
 import dev.primacy.consensus.LogStatus;
-import dev.primacy.core.id.Address;
 import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.control.ControllerInput;
+import dev.primacy.core.decision.AgentAcceptance;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.Names;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
-import dev.primacy.core.control.ControllerInput;
-import dev.primacy.core.decision.AgentAcceptance;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.order.RecordCopy;
+import dev.primacy.manager.config.OtherManagers;
+import dev.primacy.manager.rpc.CallerCheck;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.tls.CertificateHolder;
@@ -66,7 +66,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
   private static final int FEATURE_LEVEL = 1;
 
-  private static final Logger LOG = LoggerFactory.getLogger(AgentStreams.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(AgentStreams.class);
 
   /** A node of a cluster. */
   record Key(ClusterId cluster, NodeId node) implements Comparable<Key> {
@@ -148,7 +148,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
    */
   private static boolean wasDeleted(AllClusters all, Key key, AgentReport report) {
     OrderStamp obeyed = report.memory().accepted();
-    return report.memory().born()
+    return report.memory().enrolled()
         && all.wasDeleted(key.cluster(), obeyed.generation(), obeyed.epoch(), obeyed.index());
   }
 
@@ -158,7 +158,9 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
     streams.keySet().stream()
         .filter(key -> key.cluster().equals(cluster))
         .forEach(key -> nodes.add(key.node()));
-    lost.clusters(cluster::equals).values().forEach(nodes::addAll);
+    for (var ofCluster : lost.clusters(cluster::equals).values()) {
+      nodes.addAll(ofCluster);
+    }
     return nodes;
   }
 
@@ -250,7 +252,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
    * Answers an agent's greeting, or rejects the agent. Returns the node that the agent serves;
    * empty if it was rejected.
    */
-  Optional<Key> greeted(AgentStream stream, Hello hello) {
+  Optional<Key> helloReceived(AgentStream stream, Hello hello) {
     if (!Names.isName(hello.getCluster()) || !Names.isName(hello.getNode())) {
       stream.refuse(
           Refusal.Reason.BAD_NAME,
@@ -258,12 +260,12 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
       return Optional.empty();
     }
     Key key = new Key(new ClusterId(hello.getCluster()), new NodeId(hello.getNode()));
-    Optional<CertificateHolder> stranger =
+    Optional<CertificateHolder> wrongHolder =
         CallerCheck.caller()
             .filter(caller -> !caller.name().equals(key.cluster() + "/" + key.node()));
-    if (stranger.isPresent()) {
+    if (wrongHolder.isPresent()) {
       stream.refuse(
-          Refusal.Reason.NOT_ALLOWED, AgentRejection.otherCertificate(key, stranger.get()));
+          Refusal.Reason.NOT_ALLOWED, AgentRejection.otherCertificate(key, wrongHolder.get()));
       return Optional.empty();
     }
     stream.send(
@@ -307,7 +309,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
     if (status.hasCommittedMembers()) {
       heard
           .getManagersBuilder()
-          .addAllManagers(OtherManagers.tell(status))
+          .addAllManagers(OtherManagers.toMessages(status))
           .setIndex(Math.max(0, status.membersIndex()))
           .setGeneration(ValueMapper.write(generation));
     }
@@ -429,7 +431,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
   private void tell(Key key, List<AgentStream> all) {
     if (all.size() > 1) {
-      LOG.error(
+      LOGGER.error(
           "cluster={} node={} has two agents, so it gets no orders and no failover; stop the copy",
           key.cluster(),
           key.node());

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  */
 final class AgentsOfLostClusters {
 
-  private static final Logger LOG = LoggerFactory.getLogger(AgentsOfLostClusters.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(AgentsOfLostClusters.class);
 
   // The newest stream of a node is the last of its list.
   private final SortedMap<AgentStreams.Key, List<AgentStream>> streams = new TreeMap<>();
@@ -34,7 +34,7 @@ final class AgentsOfLostClusters {
     }
     if (all.isEmpty()) {
       // No warning, because a manager knows no cluster for a moment after its start.
-      LOG.info(
+      LOGGER.info(
           "cluster={} is unknown to this manager, but the agent of node={} keeps its"
               + " record; if this message comes again: primacy status",
           key.cluster(),

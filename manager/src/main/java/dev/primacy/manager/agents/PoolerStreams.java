@@ -1,7 +1,5 @@
 package dev.primacy.manager.agents;
 
-import dev.primacy.manager.control.UnknownClusterRefusal;
-import dev.primacy.manager.config.OtherManagers;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.PoolerServiceGrpc;
@@ -9,14 +7,16 @@ import dev.primacy.api.v1.PoolerStatus;
 import dev.primacy.api.v1.PreflightWarning;
 import dev.primacy.api.v1.PreflightWarningKind;
 import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.control.ControllerInput;
+import dev.primacy.core.control.TopologyBuilder;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Names;
 import dev.primacy.core.operation.Operation;
-import dev.primacy.core.control.ControllerInput;
-import dev.primacy.core.control.TopologyBuilder;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.view.PoolerPause;
+import dev.primacy.manager.config.OtherManagers;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
+import dev.primacy.manager.control.UnknownClusterRefusal;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.wire.TopologyMapper;
@@ -105,7 +105,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
         .toList();
   }
 
-  public void tellGauges(GaugeReadings page) {
+  public void addGauges(GaugeReadings page) {
     for (ClusterId cluster : snapshots.get().keySet()) {
       List<PoolerStatus> poolers = status(cluster);
       long inTrouble = poolers.stream().filter(pooler -> !pooler.getProblem().isEmpty()).count();
@@ -128,9 +128,9 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
   }
 
   private static long pauseFor(Snapshot snapshot) {
-    return snapshot.view().state().operation() instanceof Operation.PreparingSwitchover move
+    return snapshot.view().state().operation() instanceof Operation.PreparingSwitchover switchover
             && snapshot.waiting().equals(Optional.of(NoActionReason.WAITING_FOR_POOLERS))
-        ? move.index()
+        ? switchover.index()
         : 0;
   }
 

@@ -24,19 +24,19 @@ import java.util.function.LongFunction;
 final class QuestionsToAgents<A> {
 
   // Shorter than the time that an operator's command waits for one answer.
-  static final Duration PATIENCE = Duration.ofMillis(1_200);
+  static final Duration TIMEOUT = Duration.ofMillis(1_200);
 
   /** Sends a message to the agent of a node, if it has a stream here. */
   interface Sender {
     void send(AgentStreams.Key node, ManagerMessage message);
   }
 
-  private record Waiting<A>(AgentStreams.Key node, CompletableFuture<Optional<A>> answer) {}
+  private record PendingQuestion<A>(AgentStreams.Key node, CompletableFuture<Optional<A>> answer) {}
 
   private final Sender sender;
   private final LongFunction<ManagerMessage> question;
   private final SecureRandom numbers = new SecureRandom();
-  private final ConcurrentMap<Long, Waiting<A>> open = new ConcurrentHashMap<>();
+  private final ConcurrentMap<Long, PendingQuestion<A>> open = new ConcurrentHashMap<>();
 
   /**
    * @param question creates the question with the given number; the agent repeats that number in
@@ -52,7 +52,7 @@ final class QuestionsToAgents<A> {
    * that does not answer in time.
    */
   List<Optional<A>> ask(ClusterId cluster, List<NodeId> nodes) {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
     List<CompletableFuture<Optional<A>>> answers =
         nodes.stream().map(node -> ask(new AgentStreams.Key(cluster, node))).toList();
     List<Optional<A>> found = new ArrayList<>();
@@ -63,10 +63,10 @@ final class QuestionsToAgents<A> {
   private CompletableFuture<Optional<A>> ask(AgentStreams.Key node) {
     long number = numbers.nextLong();
     CompletableFuture<Optional<A>> answer = new CompletableFuture<>();
-    open.put(number, new Waiting<>(node, answer));
+    open.put(number, new PendingQuestion<>(node, answer));
     var _ =
         answer
-            .completeOnTimeout(Optional.empty(), PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+            .completeOnTimeout(Optional.empty(), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
             .whenComplete((_, _) -> open.remove(number));
     sender.send(node, question.apply(number));
     return answer;
@@ -85,7 +85,7 @@ final class QuestionsToAgents<A> {
 
   /** Takes an answer. It is ignored unless it comes from the node that was asked. */
   void answered(AgentStreams.Key from, long number, Optional<A> answer) {
-    Waiting<A> waiting = open.get(number);
+    PendingQuestion<A> waiting = open.get(number);
     if (waiting != null && waiting.node().equals(from)) {
       waiting.answer().complete(answer);
     }

@@ -14,7 +14,8 @@ public final class BuildVersion {
 
   /** Reads the resource that the build has written. */
   private static String read() {
-    try (InputStream resource = BuildVersion.class.getResourceAsStream("/dev/primacy/manager/version")) {
+    try (InputStream resource =
+        BuildVersion.class.getResourceAsStream("/dev/primacy/manager/version")) {
       if (resource == null) {
         throw new IllegalStateException("the build left out the resource 'version'");
       }

@@ -63,17 +63,20 @@ public record OtherManagers(SortedMap<ManagerId, List<Address>> addresses) {
     SortedMap<ManagerId, List<Address>> all = new TreeMap<>(addresses);
     answers.stream()
         .flatMap(answer -> answer.getAddressesList().stream())
-        .filter(told -> Names.isName(told.getManager()) && !told.getManager().equals(self.name()))
-        .forEach(told ->
-            Address.parse(told.getAddress())
+        .filter(reported ->
+            Names.isName(reported.getManager()) && !reported.getManager().equals(self.name()))
+        .forEach(reported ->
+            Address.parse(reported.getAddress())
                 .ifPresent(address ->
                     all.merge(
-                        new ManagerId(told.getManager()), List.of(address), OtherManagers::both)));
+                        new ManagerId(reported.getManager()),
+                        List.of(address),
+                        OtherManagers::both)));
     return new OtherManagers(all);
   }
 
-  private static List<Address> both(List<Address> known, List<Address> told) {
-    return Stream.concat(known.stream(), told.stream()).distinct().toList();
+  private static List<Address> both(List<Address> known, List<Address> reported) {
+    return Stream.concat(known.stream(), reported.stream()).distinct().toList();
   }
 
   /** Returns these managers, after one of them has answered at {@code address}. */
@@ -102,7 +105,7 @@ public record OtherManagers(SortedMap<ManagerId, List<Address>> addresses) {
   }
 
   /** Returns the addresses of the members of a group, as a manager tells them to others. */
-  public static List<ManagerAddress> tell(LogStatus group) {
+  public static List<ManagerAddress> toMessages(LogStatus group) {
     return group.members().stream()
         .filter(member -> !member.api().isEmpty())
         .map(member ->

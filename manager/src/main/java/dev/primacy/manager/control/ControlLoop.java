@@ -2,18 +2,18 @@ package dev.primacy.manager.control;
 
 import dev.primacy.consensus.LogListener;
 import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.id.ManagerId;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.control.Controller;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.control.ControllerOutput;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.observation.NodeHighWaterMark;
+import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
-import dev.primacy.core.order.OrderStamp;
-import dev.primacy.core.observation.NodeHighWaterMark;
-import dev.primacy.core.time.MonoTime;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -43,7 +43,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   // The second half is reserved for inputs that nobody repeats.
   private static final int INBOX = 2 * OBSERVATIONS;
   private static final long TICK_NANOS = 100_000_000L;
-  private static final long LONGEST_REST_NANOS = 500_000_000L;
+  private static final long MAX_IDLE_NANOS = 500_000_000L;
 
   /** The state of one cluster after the last input. Any thread may read it. */
   public record Snapshot(ClusterView view, Optional<NoActionReason> waiting) {}
@@ -67,7 +67,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   private final Consumer<Snapshot> published;
   private final Consumer<ClusterId> removed;
   private final Consumer<String> fatal;
-  private final Runnable onTurn;
+  private final Runnable onIteration;
 
   private final BlockingQueue<Event> inbox = new ArrayBlockingQueue<>(INBOX);
   private final ConcurrentSkipListMap<ClusterId, Snapshot> snapshots =
@@ -77,7 +77,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   private int counted;
   private long lastTick = System.nanoTime();
   // No controller needs a tick before this time.
-  private long calmUntil = lastTick;
+  private long idleUntil = lastTick;
   private volatile boolean running = true;
 
   /**
@@ -87,7 +87,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
    *     thread
    * @param removed receives each cluster that has left the replicated state, on the control thread
    * @param fatal ends the process, with the reason
-   * @param onTurn called after each iteration, to show that the loop works
+   * @param onIteration called after each iteration, to show that the loop works
    */
   public ControlLoop(
       IntSupplier managers,
@@ -96,7 +96,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
       Consumer<Snapshot> published,
       Consumer<ClusterId> removed,
       Consumer<String> fatal,
-      Runnable onTurn) {
+      Runnable onIteration) {
     this.managers = managers;
     this.counted = managers.getAsInt();
     this.remembered = remembered;
@@ -104,7 +104,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
     this.published = published;
     this.removed = removed;
     this.fatal = fatal;
-    this.onTurn = onTurn;
+    this.onIteration = onIteration;
   }
 
   /** Returns the newest snapshot of each cluster. */
@@ -159,7 +159,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
     try {
       while (running) {
         take(inbox.poll(nanosUntilTick(), TimeUnit.NANOSECONDS));
-        onTurn.run();
+        onIteration.run();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -240,30 +240,30 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
     // Every input tells a controller the time.
     if (nanosUntilTick() <= 0 || touched.containsAll(controllers.keySet())) {
       lastTick = System.nanoTime();
-      calmUntil = lastTick + LONGEST_REST_NANOS;
+      idleUntil = lastTick + MAX_IDLE_NANOS;
       count(touched);
       snapshots.forEach((cluster, last) -> {
         if (!touched.contains(cluster)) {
-          tickUnlessCalm(cluster, last.view().calmUntil(), touched);
+          tickUnlessIdle(cluster, last.view().calmUntil(), touched);
         }
       });
     }
   }
 
-  private void tickUnlessCalm(ClusterId cluster, MonoTime calm, SortedSet<ClusterId> touched) {
-    if (calm.nanos() - lastTick > 0) {
-      wakeBy(calm);
+  private void tickUnlessIdle(ClusterId cluster, MonoTime idle, SortedSet<ClusterId> touched) {
+    if (idle.nanos() - lastTick > 0) {
+      wakeBy(idle);
     } else {
       on(cluster, new ControllerInput.Tick(), touched);
     }
   }
 
   private void wakeBy(MonoTime time) {
-    calmUntil += Math.min(0, time.nanos() - calmUntil);
+    idleUntil += Math.min(0, time.nanos() - idleUntil);
   }
 
   private long nanosUntilTick() {
-    return lastTick + Math.max(TICK_NANOS, calmUntil - lastTick) - System.nanoTime();
+    return lastTick + Math.max(TICK_NANOS, idleUntil - lastTick) - System.nanoTime();
   }
 
   private void count(SortedSet<ClusterId> touched) {

@@ -32,13 +32,13 @@ import org.slf4j.LoggerFactory;
  */
 public final class HighWaterMarkFile implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(HighWaterMarkFile.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(HighWaterMarkFile.class);
 
   private static final long EVERY_SECONDS = 10;
 
   private final Path file;
   private final String group;
-  private final ScheduledExecutorService clock =
+  private final ScheduledExecutorService scheduler =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("high-water-marks").daemon().factory());
   private HighWaterMarks saved = HighWaterMarks.getDefaultInstance();
@@ -70,7 +70,7 @@ public final class HighWaterMarkFile implements AutoCloseable {
     } catch (NoSuchFileException e) {
       return Collections.emptySortedMap();
     } catch (IOException | IllegalArgumentException e) {
-      LOG.warn("{} is damaged and will be replaced: {}", file, e.toString());
+      LOGGER.warn("{} is damaged and will be replaced: {}", file, e.toString());
       return Collections.emptySortedMap();
     }
   }
@@ -78,7 +78,7 @@ public final class HighWaterMarkFile implements AutoCloseable {
   /** Saves the newest values from now on, every 10 s if they have changed. */
   public void keep(Supplier<SortedMap<ClusterId, ControlLoop.Snapshot>> snapshots) {
     var _ =
-        clock.scheduleWithFixedDelay(
+        scheduler.scheduleWithFixedDelay(
             () -> save(snapshots.get()), EVERY_SECONDS, EVERY_SECONDS, TimeUnit.SECONDS);
   }
 
@@ -100,7 +100,7 @@ public final class HighWaterMarkFile implements AutoCloseable {
       failing = false;
     } catch (IOException e) {
       if (!failing) {
-        LOG.warn(
+        LOGGER.warn(
             "cannot save how far each node has come, and continue without it: {}", e.toString());
       }
       failing = true;
@@ -109,6 +109,6 @@ public final class HighWaterMarkFile implements AutoCloseable {
 
   @Override
   public void close() {
-    clock.shutdownNow();
+    scheduler.shutdownNow();
   }
 }

@@ -4,12 +4,12 @@ import dev.primacy.consensus.GroupChangeResult;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.LogStatus.Role;
 import dev.primacy.consensus.ReplicatedLog;
+import dev.primacy.core.decision.LeaderPlacement;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
-import dev.primacy.core.view.ClusterView;
-import dev.primacy.core.decision.LeaderPlacement;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import java.util.List;
 import java.util.SortedMap;
@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class LeadershipMover implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(LeadershipMover.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(LeadershipMover.class);
 
   private static final long EVERY_SECONDS = 5;
 
@@ -43,7 +43,7 @@ public final class LeadershipMover implements AutoCloseable {
   private final ReplicatedLog<?, ?, ?> log;
   private final Supplier<SortedMap<ClusterId, Snapshot>> snapshots;
   private final Supplier<MonoTime> now;
-  private final ScheduledExecutorService clock =
+  private final ScheduledExecutorService scheduler =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("lead-placement").daemon().factory());
 
@@ -70,7 +70,7 @@ public final class LeadershipMover implements AutoCloseable {
    */
   public void start(Consumer<String> fatal) {
     var _ =
-        clock.scheduleWithFixedDelay(
+        scheduler.scheduleWithFixedDelay(
             () -> tick(fatal), EVERY_SECONDS, EVERY_SECONDS, TimeUnit.SECONDS);
   }
 
@@ -94,11 +94,11 @@ public final class LeadershipMover implements AutoCloseable {
       since = now.get();
     }
     List<ClusterView> views = snapshots.get().values().stream().map(Snapshot::view).toList();
-    new LeaderPlacement(self, since, hosts(status), able(status))
+    new LeaderPlacement(self, since, hosts(status), eligible(status))
         .move(views, now.get())
         .ifPresent(to -> {
           since = now.get();
-          LOG.info(
+          LOGGER.info(
               "the Raft leadership moves to {}, because a primary runs on the host of {}",
               to,
               self);
@@ -118,19 +118,19 @@ public final class LeadershipMover implements AutoCloseable {
    * Returns the managers that the leader hears from. The log itself checks whether theirs are
    * recent enough.
    */
-  private static SortedSet<ManagerId> able(LogStatus status) {
-    SortedSet<ManagerId> able = new TreeSet<>();
+  private static SortedSet<ManagerId> eligible(LogStatus status) {
+    SortedSet<ManagerId> eligible = new TreeSet<>();
     status.members().stream()
         .filter(m -> m.silentMillis().orElse(Long.MAX_VALUE) < SILENT_MILLIS)
-        .forEach(m -> able.add(m.id()));
-    return able;
+        .forEach(m -> eligible.add(m.id()));
+    return eligible;
   }
 
   private static void say(ManagerId to, GroupChangeResult handover) {
     switch (handover) {
-      case GroupChangeResult.Done() -> LOG.info("{} is the Raft leader now", to);
+      case GroupChangeResult.Done() -> LOGGER.info("{} is the Raft leader now", to);
       case GroupChangeResult.Failed(String reason) ->
-          LOG.info(
+          LOGGER.info(
               "the Raft leadership did not move to {}, or not in time: {}; it is tried again later",
               to,
               reason);
@@ -139,6 +139,6 @@ public final class LeadershipMover implements AutoCloseable {
 
   @Override
   public void close() {
-    clock.shutdownNow();
+    scheduler.shutdownNow();
   }
 }

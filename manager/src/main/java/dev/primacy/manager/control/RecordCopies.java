@@ -1,8 +1,8 @@
 package dev.primacy.manager.control;
 
 import dev.primacy.consensus.codec.ClusterRecordText;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.order.RecordCopy;
 import java.util.SortedMap;
 import java.util.TreeMap;

@@ -9,15 +9,15 @@ import dev.primacy.consensus.SubmissionResult.Applied;
 import dev.primacy.consensus.codec.ClusterStateMachine;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.AllClusters.Outcome;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.Entry.Change;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.Names;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.os.WallClock;
@@ -80,7 +80,7 @@ public final class ReplicatedClusters {
   public static NodeId primary(ClusterState state) {
     return state
         .confirmed()
-        .map(Reign::primary)
+        .map(PrimaryEpoch::primary)
         .orElseThrow(() ->
             Refusal.of(
                     Reason.STALE,

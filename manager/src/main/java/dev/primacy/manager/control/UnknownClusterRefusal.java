@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 /** Creates the refusal for a cluster that does not exist. */
 public final class UnknownClusterRefusal {
 
-  private static final int MOST_NAMES = 20;
+  private static final int MAX_NAMES = 20;
 
   private UnknownClusterRefusal() {}
 
@@ -18,10 +18,10 @@ public final class UnknownClusterRefusal {
             ? "there is none yet; to create one: primacy cluster create NAME"
             : "known: "
                 + known.stream()
-                    .limit(MOST_NAMES)
+                    .limit(MAX_NAMES)
                     .map(ClusterId::name)
                     .collect(Collectors.joining(", "))
-                + (known.size() > MOST_NAMES ? " and more; to see all: primacy status" : "");
+                + (known.size() > MAX_NAMES ? " and more; to see all: primacy status" : "");
     return Refusal.of(
             Refusal.Reason.UNKNOWN_CLUSTER, "no cluster is named '%s'; %s".formatted(name, others))
         .with("cluster", name);

@@ -1,9 +1,5 @@
 package dev.primacy.manager.group;
 
-import dev.primacy.manager.config.ManagerSettings;
-import dev.primacy.manager.control.ReplicatedClusters;
-import dev.primacy.manager.peers.PeerManagers;
-import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.Refusal.Reason;
 import dev.primacy.api.v1.AddManagerRequest;
@@ -22,6 +18,10 @@ import dev.primacy.consensus.SubmissionResult;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.Names;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.peers.JoinedGroup;
+import dev.primacy.manager.peers.PeerManagers;
 import io.grpc.StatusRuntimeException;
 import java.util.List;
 import java.util.Optional;
@@ -34,8 +34,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds, replaces and removes managers of the Raft group, on request. Only the leader does
- * this.
+ * Adds, replaces and removes managers of the Raft group, on request. Only the leader does this.
  *
  * <p>A manager always enters the group as a new member with a new incarnation number, and with an
  * empty log. The votes and acknowledgements of an earlier incarnation do not count for it.
@@ -45,7 +44,7 @@ public final class GroupChanges {
   private static final long PROOF_SECONDS = 5;
   private static final long REMOVAL_SECONDS = 12;
 
-  private static final Logger LOG = LoggerFactory.getLogger(GroupChanges.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(GroupChanges.class);
 
   private final ManagerSettings settings;
   private final JoinedGroup membership;
@@ -129,7 +128,7 @@ public final class GroupChanges {
             "the removal of %s is not confirmed yet: %s; repeat the command"
                 .formatted(manager, reason));
       }
-      LOG.info("{} was removed from the group", manager);
+      LOGGER.info("{} was removed from the group", manager);
     }
     return RemoveManagerResponse.newBuilder()
         .setRemoved(member.isPresent())
@@ -143,7 +142,7 @@ public final class GroupChanges {
             refusal(Reason.BAD_MESSAGE, "'%s' is not of the form HOST:PORT".formatted(address)));
   }
 
-  private PingResponse ask(Address address, String whom) {
+  private PingResponse ask(Address address, String description) {
     if (address.equals(settings.self().api())) {
       return PingResponse.newBuilder()
           .setManager(settings.id().name())
@@ -157,7 +156,7 @@ public final class GroupChanges {
                 Reason.NOT_READY,
                 ("%s does not answer at %s: start it first, with an empty directory"
                         + " (manager.data_dir) if its own is lost")
-                    .formatted(whom, address)));
+                    .formatted(description, address)));
   }
 
   private static ManagerId nameOf(PingResponse answer) {
@@ -215,7 +214,7 @@ public final class GroupChanges {
                 .build());
     Member newcomer =
         new Member(manager, joined.getIncarnation(), joined.getAddress(), joined.getApi());
-    LOG.info("{} is being added to the group", newcomer);
+    LOGGER.info("{} is being added to the group", newcomer);
     var _ = membership.log().add(newcomer).thenAccept(change -> say(newcomer, change));
     return newcomer.api();
   }
@@ -242,7 +241,7 @@ public final class GroupChanges {
             membership.log().handOver(next),
             PROOF_SECONDS,
             why -> new GroupChangeResult.Failed(why));
-    LOG.info("{} is to leave the group, so {} has to lead: {}", leaving, next, result);
+    LOGGER.info("{} is to leave the group, so {} has to lead: {}", leaving, next, result);
     throw ReplicatedClusters.notLeading(Optional.of(next));
   }
 
@@ -281,9 +280,10 @@ public final class GroupChanges {
 
   private static void say(Member newcomer, GroupChangeResult change) {
     switch (change) {
-      case GroupChangeResult.Done _ -> LOG.info("{} is a member of the group now", newcomer);
+      case GroupChangeResult.Done _ -> LOGGER.info("{} is a member of the group now", newcomer);
       case GroupChangeResult.Failed(String reason) ->
-          LOG.warn("{} was not added to the group yet: {}; repeat the command", newcomer, reason);
+          LOGGER.warn(
+              "{} was not added to the group yet: {}; repeat the command", newcomer, reason);
     }
   }
 }

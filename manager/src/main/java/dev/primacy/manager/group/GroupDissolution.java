@@ -1,13 +1,13 @@
 package dev.primacy.manager.group;
 
-import dev.primacy.manager.config.ManagerSettings;
-import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.Refusal.Reason;
 import dev.primacy.api.v1.LeaveGroupResponse;
 import dev.primacy.api.v1.PingResponse;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.peers.PeerManagers;
 import io.grpc.StatusRuntimeException;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,7 +55,7 @@ final class GroupDissolution {
         throw silent(manager);
       }
       if (answer.get().hasLeader()) {
-        throw lives(new ManagerId(answer.get().getLeader()));
+        throw stillHasLeader(new ManagerId(answer.get().getLeader()));
       }
     });
     List<String> members = new ArrayList<>();
@@ -63,7 +63,7 @@ final class GroupDissolution {
       members.add(settings.id().name());
     }
     answers.forEach((manager, answer) -> {
-      if (answer.filter(told -> !told.getGroup().isEmpty()).isPresent()) {
+      if (answer.filter(response -> !response.getGroup().isEmpty()).isPresent()) {
         members.add(manager.name());
       }
     });
@@ -90,7 +90,7 @@ final class GroupDissolution {
     String answered = peers.others().find(manager).map(Address::toString).orElse("");
     return answers.values().stream()
         .flatMap(Optional::stream)
-        .flatMap(told -> told.getAddressesList().stream())
+        .flatMap(response -> response.getAddressesList().stream())
         .anyMatch(known ->
             known.getManager().equals(manager.name()) && !known.getAddress().equals(answered));
   }
@@ -132,7 +132,7 @@ final class GroupDissolution {
         .toException();
   }
 
-  static StatusRuntimeException lives(ManagerId leader) {
+  static StatusRuntimeException stillHasLeader(ManagerId leader) {
     return Refusal.of(
             Reason.NOT_READY,
             "%s is the leader, so the group works and is not ended. To add a lost manager: primacy"
@@ -142,7 +142,7 @@ final class GroupDissolution {
   }
 
   /** Asks all other managers to set aside their data of the group. */
-  void order() {
+  void askOthersToLeave() {
     peers.others().addresses().keySet().stream()
         .filter(manager -> !lost.contains(manager.name()))
         .forEach(peers::leave);

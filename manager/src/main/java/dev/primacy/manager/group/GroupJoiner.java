@@ -1,13 +1,13 @@
 package dev.primacy.manager.group;
 
-import dev.primacy.manager.config.ManagerSettings;
-import dev.primacy.manager.peers.PeerManagers;
-import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.consensus.Member;
-import dev.primacy.consensus.storage.RaftDirectory;
-import dev.primacy.consensus.storage.RaftDirectory.Opening;
-import dev.primacy.consensus.ratis.RatisLog;
 import dev.primacy.consensus.codec.ClusterStateMachine;
+import dev.primacy.consensus.ratis.RatisLog;
+import dev.primacy.consensus.storage.RaftDirectory;
+import dev.primacy.consensus.storage.RaftDirectory.OpenResult;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.peers.JoinedGroup;
+import dev.primacy.manager.peers.PeerManagers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -21,28 +21,28 @@ public final class GroupJoiner {
 
   private final ManagerSettings settings;
   private final PeerManagers peers;
-  private final Runnable onTurn;
+  private final Runnable onIteration;
 
-  private GroupJoiner(ManagerSettings settings, PeerManagers peers, Runnable onTurn) {
+  private GroupJoiner(ManagerSettings settings, PeerManagers peers, Runnable onIteration) {
     this.settings = settings;
     this.peers = peers;
-    this.onTurn = onTurn;
+    this.onIteration = onIteration;
   }
 
   /**
    * Returns once this manager takes part in a group, which may need an operator.
    *
-   * @param onTurn called several times a second while it waits
+   * @param onIteration called several times a second while it waits
    * @throws IOException if a port or the directory cannot be used, with the reason and the fix
    */
-  public static JoinedGroup await(ManagerSettings settings, PeerManagers peers, Runnable onTurn)
-      throws IOException {
-    return new GroupJoiner(settings, peers, onTurn).await();
+  public static JoinedGroup await(
+      ManagerSettings settings, PeerManagers peers, Runnable onIteration) throws IOException {
+    return new GroupJoiner(settings, peers, onIteration).await();
   }
 
   private JoinedGroup await() throws IOException {
     Files.createDirectories(settings.dataDir());
-    if (RaftDirectory.isToBeLeft(settings.dataDir())) {
+    if (RaftDirectory.isMarkedToLeave(settings.dataDir())) {
       var _ = RaftDirectory.setAside(settings.dataDir());
     }
     if (RaftDirectory.isUnused(settings.dataDir())) {
@@ -50,14 +50,15 @@ public final class GroupJoiner {
     }
     String address = settings.self().raft().toString();
     return switch (RaftDirectory.recover(settings.dataDir(), settings.id(), address)) {
-      case Opening.Ready(RaftDirectory directory) -> resume(directory);
-      case Opening.Lost(String reason) -> withoutGroup(Optional.of(reason)).await();
-      case Opening.Refused(String reason, String fix) -> throw new IOException(reason + "; " + fix);
+      case OpenResult.Ready(RaftDirectory directory) -> resume(directory);
+      case OpenResult.Lost(String reason) -> withoutGroup(Optional.of(reason)).await();
+      case OpenResult.Refused(String reason, String fix) ->
+          throw new IOException(reason + "; " + fix);
     };
   }
 
   private ManagerWithoutGroup withoutGroup(Optional<String> unusable) {
-    return new ManagerWithoutGroup(settings, peers, unusable, onTurn);
+    return new ManagerWithoutGroup(settings, peers, unusable, onIteration);
   }
 
   private JoinedGroup resume(RaftDirectory directory) throws IOException {
@@ -113,11 +114,12 @@ public final class GroupJoiner {
         founders);
   }
 
-  static RaftDirectory require(Opening opening) throws IOException {
+  static RaftDirectory require(OpenResult opening) throws IOException {
     return switch (opening) {
-      case Opening.Ready(RaftDirectory directory) -> directory;
-      case Opening.Lost(String reason) -> throw new IOException(reason);
-      case Opening.Refused(String reason, String fix) -> throw new IOException(reason + "; " + fix);
+      case OpenResult.Ready(RaftDirectory directory) -> directory;
+      case OpenResult.Lost(String reason) -> throw new IOException(reason);
+      case OpenResult.Refused(String reason, String fix) ->
+          throw new IOException(reason + "; " + fix);
     };
   }
 }

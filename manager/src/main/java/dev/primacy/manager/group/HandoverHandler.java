@@ -1,6 +1,5 @@
 package dev.primacy.manager.group;
 
-import dev.primacy.manager.rpc.CallerCheck;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.HandOverRequest;
 import dev.primacy.api.v1.HandOverResponse;
@@ -8,6 +7,7 @@ import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.core.operation.Switchover;
+import dev.primacy.manager.rpc.CallerCheck;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 /** Moves the primary away from a host that shuts down. */
 public record HandoverHandler(Function<SwitchoverRequest, SwitchoverResponse> switchovers) {
 
-  private static final Logger LOG = LoggerFactory.getLogger(HandoverHandler.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(HandoverHandler.class);
 
   public HandOverResponse handle(HandOverRequest request) {
     String agent = request.getCluster() + "/" + request.getNode();
@@ -26,11 +26,11 @@ public record HandoverHandler(Function<SwitchoverRequest, SwitchoverResponse> sw
                   Refusal.Reason.NOT_ALLOWED, caller + " may not move the primary from " + agent)
               .toException();
         });
-    LOG.info(
+    LOGGER.info(
         "cluster={} node={} shuts down, and requests a switchover",
         request.getCluster(),
         request.getNode());
-    SwitchoverResponse ordered =
+    SwitchoverResponse response =
         switchovers.apply(
             SwitchoverRequest.newBuilder()
                 .setCluster(request.getCluster())
@@ -39,7 +39,7 @@ public record HandoverHandler(Function<SwitchoverRequest, SwitchoverResponse> sw
                 .build());
     return HandOverResponse.newBuilder()
         .addAllHindrances(
-            ordered.getFindingsList().stream()
+            response.getFindingsList().stream()
                 .filter(finding -> !finding.getPassed())
                 .map(SwitchoverFinding::getFound)
                 .toList())

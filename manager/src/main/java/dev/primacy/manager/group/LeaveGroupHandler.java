@@ -1,14 +1,14 @@
 package dev.primacy.manager.group;
 
-import dev.primacy.manager.config.ManagerSettings;
-import dev.primacy.manager.peers.PeerManagers;
-import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.Refusal.Reason;
 import dev.primacy.api.v1.LeaveGroupRequest;
 import dev.primacy.api.v1.LeaveGroupResponse;
 import dev.primacy.consensus.storage.RaftDirectory;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.peers.JoinedGroup;
+import dev.primacy.manager.peers.PeerManagers;
 import io.grpc.Context;
 import java.io.IOException;
 import java.util.Optional;
@@ -27,7 +27,7 @@ public record LeaveGroupHandler(
     GroupDissolution end = new GroupDissolution(settings, peers, request.getLostManagersList());
     LeaveGroupResponse members = end.members(true);
     if (!request.getDryRun()) {
-      end.order();
+      end.askOthersToLeave();
       leaveHere();
     }
     return members;
@@ -37,7 +37,7 @@ public record LeaveGroupHandler(
   public void leaveHere() {
     requireLost();
     try {
-      RaftDirectory.orderToLeave(settings.dataDir());
+      RaftDirectory.markToLeave(settings.dataDir());
     } catch (IOException e) {
       throw Refusal.of(
               Reason.NOT_READY,
@@ -53,7 +53,7 @@ public record LeaveGroupHandler(
   private void requireLost() {
     Optional<ManagerId> leader = membership.log().status().leader();
     if (leader.isPresent()) {
-      throw GroupDissolution.lives(leader.get());
+      throw GroupDissolution.stillHasLeader(leader.get());
     }
   }
 }

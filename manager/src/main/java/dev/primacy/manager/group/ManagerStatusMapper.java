@@ -1,8 +1,5 @@
 package dev.primacy.manager.group;
 
-import dev.primacy.manager.config.BuildVersion;
-import dev.primacy.manager.config.ManagerSettings;
-import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
@@ -11,6 +8,9 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.manager.config.BuildVersion;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.peers.PeerManagers;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -23,7 +23,8 @@ public final class ManagerStatusMapper {
   private ManagerStatusMapper() {}
 
   /** Returns the managers and their certificates, as a member of the Raft group sees them. */
-  public static StatusResponse.Builder of(ManagerSettings settings, LogStatus log, PeerManagers peers) {
+  public static StatusResponse.Builder of(
+      ManagerSettings settings, LogStatus log, PeerManagers peers) {
     SortedMap<ManagerId, Optional<PingResponse>> answers = peers.ping();
     StatusResponse.Builder status = StatusResponse.newBuilder();
     settings.tls().map(ConnectionSecurity::status).ifPresent(status::addCertificates);

@@ -1,12 +1,5 @@
 package dev.primacy.manager.group;
 
-import dev.primacy.manager.rpc.RequestRouter;
-import dev.primacy.manager.rpc.ApiPort;
-import dev.primacy.manager.rpc.PortOpener;
-import dev.primacy.manager.peers.JoinedGroup;
-import dev.primacy.manager.config.BuildVersion;
-import dev.primacy.manager.config.ManagerSettings;
-import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.AgentServiceGrpc;
@@ -28,6 +21,13 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.Member;
 import dev.primacy.consensus.storage.RaftDirectory;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.manager.config.BuildVersion;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.peers.JoinedGroup;
+import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.manager.rpc.ApiPort;
+import dev.primacy.manager.rpc.PortOpener;
+import dev.primacy.manager.rpc.RequestRouter;
 import io.grpc.Server;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -48,40 +48,43 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If its directory is empty, it forms a new group as soon as all managers wait like this. If a
  * group exists, this manager has lost its directory. It must not vote under its old identity,
- * because it has lost its votes. When an operator asks, the leader adds it to the group
- * as a new member.
+ * because it has lost its votes. When an operator asks, the leader adds it to the group as a new
+ * member.
  */
 final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBase {
 
   private static final long PAUSE_NANOS = 100_000_000;
   private static final long CLOSING_SECONDS = 5;
 
-  private static final Logger LOG = LoggerFactory.getLogger(ManagerWithoutGroup.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(ManagerWithoutGroup.class);
 
   private final ManagerSettings settings;
   private final PeerManagers peers;
-  private final Runnable onTurn;
+  private final Runnable onIteration;
   private final long instance = new SecureRandom().nextLong();
-  private final GroupFounding founding;
+  private final GroupFormation founding;
 
   // Guarded by this.
   private Optional<String> unusable;
   private @Nullable JoinedGroup joining;
-  private String said = "";
+  private String lastLogged = "";
 
   /**
    * @param unusable why the data in this manager's directory cannot be used; empty if there are
    *     none
-   * @param onTurn called several times a second while it waits
+   * @param onIteration called several times a second while it waits
    */
   ManagerWithoutGroup(
-      ManagerSettings settings, PeerManagers peers, Optional<String> unusable, Runnable onTurn) {
+      ManagerSettings settings,
+      PeerManagers peers,
+      Optional<String> unusable,
+      Runnable onIteration) {
     this.settings = settings;
     this.peers = peers;
     this.unusable = unusable;
-    this.onTurn = onTurn;
+    this.onIteration = onIteration;
     founding =
-        new GroupFounding(
+        new GroupFormation(
             settings.id(),
             settings.peers().stream().map(ManagerSettings.Peer::id).toList(),
             instance);
@@ -120,7 +123,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
       return GroupJoiner.found(settings, together.get());
     }
     Optional<JoinedGroup> joined = joined();
-    return joined.isPresent() ? joined.get() : GroupJoiner.await(settings, peers, onTurn);
+    return joined.isPresent() ? joined.get() : GroupJoiner.await(settings, peers, onIteration);
   }
 
   /**
@@ -152,7 +155,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
       }
       boolean mayFound = mayFound();
       if (mayFound && !RaftDirectory.isUnused(settings.dataDir())) {
-        LOG.info("{} has files now: its volume was mounted late", settings.dataDir());
+        LOGGER.info("{} has files now: its volume was mounted late", settings.dataDir());
         return Optional.empty();
       }
       SortedMap<ManagerId, Optional<PingResponse>> answers = peers.ping(mayFound ? instance : 0);
@@ -161,8 +164,8 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
         return together;
       }
       leaveIfLeftOut(answers);
-      say(answers);
-      onTurn.run();
+      logState(answers);
+      onIteration.run();
       LockSupport.parkNanos(PAUSE_NANOS);
     }
   }
@@ -196,7 +199,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
   }
 
   // Logs only when the message changes.
-  private synchronized void say(SortedMap<ManagerId, Optional<PingResponse>> answers) {
+  private synchronized void logState(SortedMap<ManagerId, Optional<PingResponse>> answers) {
     List<String> members =
         answers.entrySet().stream()
             .filter(e -> e.getValue().filter(ManagerWithoutGroup::isMember).isPresent())
@@ -216,9 +219,9 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
                             ? "The others continue. To add this manager: " + howToAdd(answers)
                             : "No manager leads, so there is no failover; the databases"
                                 + " continue. To see why: primacy managers");
-    if (!said.equals(now)) {
-      said = now;
-      LOG.warn("{}", now);
+    if (!lastLogged.equals(now)) {
+      lastLogged = now;
+      LOGGER.warn("{}", now);
     }
   }
 
@@ -335,8 +338,8 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
   }
 
   /**
-   * Ends a lost group when an operator asks. Any manager can take that request, even one without
-   * a group.
+   * Ends a lost group when an operator asks. Any manager can take that request, even one without a
+   * group.
    */
   private final class Recoveries extends RecoveryServiceGrpc.RecoveryServiceImplBase {
     @Override
@@ -348,7 +351,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
                 new GroupDissolution(settings, peers, request.getLostManagersList());
             LeaveGroupResponse members = end.members(false);
             if (!request.getDryRun()) {
-              end.order();
+              end.askOthersToLeave();
               leave();
             }
             return members;

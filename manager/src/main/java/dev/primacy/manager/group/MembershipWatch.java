@@ -1,7 +1,7 @@
 package dev.primacy.manager.group;
 
-import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.manager.peers.JoinedGroup;
+import dev.primacy.manager.peers.PeerManagers;
 import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -20,7 +20,7 @@ public final class MembershipWatch implements AutoCloseable {
   private final JoinedGroup membership;
   private final PeerManagers peers;
   private final Consumer<String> outdated;
-  private final ScheduledExecutorService clock =
+  private final ScheduledExecutorService scheduler =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("membership").daemon().factory());
 
@@ -35,10 +35,11 @@ public final class MembershipWatch implements AutoCloseable {
 
   public void start() {
     var _ =
-        clock.scheduleWithFixedDelay(this::look, EVERY_SECONDS, EVERY_SECONDS, TimeUnit.SECONDS);
+        scheduler.scheduleWithFixedDelay(
+            this::check, EVERY_SECONDS, EVERY_SECONDS, TimeUnit.SECONDS);
   }
 
-  private void look() {
+  private void check() {
     peers.follow(membership);
     peers.keepConnected();
     if (membership.log().status().leader().isEmpty()) {
@@ -53,6 +54,6 @@ public final class MembershipWatch implements AutoCloseable {
 
   @Override
   public void close() {
-    clock.shutdownNow();
+    scheduler.shutdownNow();
   }
 }

@@ -1,11 +1,5 @@
 package dev.primacy.manager.group;
 
-import dev.primacy.manager.peers.JoinedGroup;
-import dev.primacy.manager.rpc.RequestRouter;
-import dev.primacy.manager.config.BuildVersion;
-import dev.primacy.manager.agents.AgentStreams;
-import dev.primacy.manager.config.ManagerSettings;
-import dev.primacy.manager.config.OtherManagers;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.ForwardRequest;
 import dev.primacy.api.v1.ForwardResponse;
@@ -18,13 +12,19 @@ import dev.primacy.api.v1.ShareProbesRequest;
 import dev.primacy.api.v1.ShareProbesResponse;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.AllClusters;
+import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.Names;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.manager.agents.AgentStreams;
+import dev.primacy.manager.config.BuildVersion;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.config.OtherManagers;
+import dev.primacy.manager.peers.JoinedGroup;
+import dev.primacy.manager.rpc.RequestRouter;
 import dev.primacy.tls.TlsFiles;
 import dev.primacy.wire.ApiEnums;
 import io.grpc.stub.StreamObserver;
@@ -78,7 +78,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
       log.members().forEach(m -> response.addMembers(m.id() + "." + m.incarnation()));
     }
     tls.map(ConnectionSecurity::status).ifPresent(response::setCertificate);
-    response.addAllAddresses(OtherManagers.tell(log));
+    response.addAllAddresses(OtherManagers.toMessages(log));
     log.leader().map(ManagerId::name).ifPresent(response::setLeader);
     answer.onNext(response.build());
     answer.onCompleted();

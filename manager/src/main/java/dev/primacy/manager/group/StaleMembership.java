@@ -31,10 +31,11 @@ final class StaleMembership {
     List<ManagerId> without = new ArrayList<>();
     peers.forEach((peer, answer) -> {
       if (answer.filter(a -> !a.getGroup().isEmpty()).isPresent()) {
-        PingResponse told = answer.orElseThrow();
-        if (!told.getGroup().equals(group.toString())) {
+        PingResponse response = answer.orElseThrow();
+        if (!response.getGroup().equals(group.toString())) {
           elsewhere.add(peer);
-        } else if (told.getMembersCount() > 0 && !told.getMembersList().contains(self.peerId())) {
+        } else if (response.getMembersCount() > 0
+            && !response.getMembersList().contains(self.peerId())) {
           without.add(peer);
         }
       }

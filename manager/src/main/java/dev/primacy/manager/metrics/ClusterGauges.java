@@ -22,14 +22,14 @@ import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.id.Epoch;
 import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.OperationRecord;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.evidence.Verdict;
-import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.preflight.FailoverReadiness;
+import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.StalledCommits;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.metrics.GaugeReadings;
@@ -47,11 +47,11 @@ final class ClusterGauges {
 
   private ClusterGauges() {}
 
-  static void tell(GaugeReadings page, Snapshot snapshot, Map<NodeId, ServerDetails> details) {
+  static void addGauges(GaugeReadings page, Snapshot snapshot, Map<NodeId, ServerDetails> details) {
     ClusterView view = snapshot.view();
     ClusterState state = view.state();
     String cluster = state.id().name();
-    Epoch confirmed = state.confirmed().map(Reign::epoch).orElse(Epoch.NONE);
+    Epoch confirmed = state.confirmed().map(PrimaryEpoch::epoch).orElse(Epoch.NONE);
     Verdict verdict = view.judgement().verdict();
     page.set(CLUSTER_EPOCH, confirmed.number(), cluster);
     page.set(CLUSTER_BEGUN_EPOCH, state.epoch().number(), cluster);
@@ -80,18 +80,19 @@ final class ClusterGauges {
     page.set(CLUSTER_FAILOVERS_LEFT, Math.max(0, state.failoversLeft()), cluster);
     page.set(CLUSTER_POLICY_REQUIRED, state.policy().required(), cluster);
     if (state.confirmed().isPresent()) {
-      tellDurability(page, view, state.reigns().getLast());
+      addDurability(page, view, state.primaryEpochs().getLast());
     }
-    tellLastConfirmed(page, state);
+    addLastConfirmed(page, state);
   }
 
-  private static void tellDurability(GaugeReadings page, ClusterView view, Reign reign) {
+  private static void addDurability(
+      GaugeReadings page, ClusterView view, PrimaryEpoch primaryEpoch) {
     String cluster = view.state().id().name();
     // Any of these rules may be in effect, so only the weakest can be relied on.
-    int required = reign.rules().stream().mapToInt(r -> r.rule().required()).min().orElse(0);
+    int required = primaryEpoch.rules().stream().mapToInt(r -> r.rule().required()).min().orElse(0);
     page.set(CLUSTER_RULE_REQUIRED, required, cluster);
     page.set(CLUSTER_DEGRADED, required < view.state().policy().required(), cluster);
-    DurabilityRule active = activeRule(reign);
+    DurabilityRule active = activeRule(primaryEpoch);
     page.set(CLUSTER_SYNC_STANDBYS, active.syncStandbys().size(), cluster);
     view.runningPrimary()
         .ifPresent(primary ->
@@ -104,15 +105,15 @@ final class ClusterGauges {
                 cluster));
   }
 
-  static DurabilityRule activeRule(Reign reign) {
-    return reign.rules().stream()
+  static DurabilityRule activeRule(PrimaryEpoch primaryEpoch) {
+    return primaryEpoch.rules().stream()
         .filter(r -> r.stage() == LoggedDurabilityRule.Stage.ACTIVE)
         .reduce((_, later) -> later)
         .map(LoggedDurabilityRule::rule)
         .orElse(DurabilityRule.NONE_REQUIRED);
   }
 
-  private static void tellLastConfirmed(GaugeReadings page, ClusterState state) {
+  private static void addLastConfirmed(GaugeReadings page, ClusterState state) {
     SortedMap<String, Long> last = new TreeMap<>();
     for (OperationRecord record : state.history()) {
       if (record.outcome() == OperationRecord.Outcome.CONFIRMED) {
@@ -127,7 +128,8 @@ final class ClusterGauges {
     if (record.planned().isPresent()) {
       return "switchover";
     }
-    boolean stayed = record.choice().filter(c -> c.origin() == Reign.Origin.REINSTATED).isPresent();
+    boolean stayed =
+        record.choice().filter(c -> c.origin() == PrimaryEpoch.Origin.REINSTATED).isPresent();
     return stayed ? "reinstatement" : "failover";
   }
 }

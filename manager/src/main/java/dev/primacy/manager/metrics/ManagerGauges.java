@@ -44,19 +44,19 @@ public final class ManagerGauges implements Consumer<GaugeReadings> {
   @Override
   public void accept(GaugeReadings page) {
     LogStatus status = log.get();
-    tell(page, status);
+    addGauges(page, status);
     boolean leads = status.alive() && status.role() == LogStatus.Role.LEADER;
     for (Snapshot snapshot : snapshots.get().values()) {
-      NodeGauges.tellHeard(page, snapshot.view(), now.get());
+      NodeGauges.addLastHeard(page, snapshot.view(), now.get());
       if (leads) {
         Map<NodeId, ServerDetails> found = details.apply(snapshot.view().state().id());
-        ClusterGauges.tell(page, snapshot, found);
-        NodeGauges.tell(page, snapshot.view(), found);
+        ClusterGauges.addGauges(page, snapshot, found);
+        NodeGauges.addGauges(page, snapshot.view(), found);
       }
     }
   }
 
-  private static void tell(GaugeReadings page, LogStatus status) {
+  private static void addGauges(GaugeReadings page, LogStatus status) {
     page.set(ManagerMetric.ROLE, true, ApiEnums.label(status.role()));
     page.set(ManagerMetric.RAFT_TERM, status.term());
     page.set(ManagerMetric.RAFT_COMMITTED, status.committed());

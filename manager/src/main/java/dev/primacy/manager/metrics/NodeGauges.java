@@ -2,12 +2,12 @@ package dev.primacy.manager.metrics;
 
 import dev.primacy.api.v1.LagTimes;
 import dev.primacy.api.v1.ServerDetails;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.durability.Reign;
-import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.decision.DisplayedNode;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.NodeObservations;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.view.ClusterView;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.wire.NodeStatusMapper;
@@ -24,13 +24,13 @@ final class NodeGauges {
   private NodeGauges() {}
 
   /** Sets which agents this manager hears. Every manager exports its own observations. */
-  static void tellHeard(GaugeReadings page, ClusterView view, MonoTime now) {
+  static void addLastHeard(GaugeReadings page, ClusterView view, MonoTime now) {
     String cluster = view.state().id().name();
     for (NodeId node : view.state().nodes().ids()) {
-      NodeObservations sight = view.sight(node);
-      boolean heard = sight.fresh(now, view.times().silent()).isPresent();
+      NodeObservations observations = view.observations(node);
+      boolean heard = observations.fresh(now, view.times().silent()).isPresent();
       page.set(ManagerMetric.NODE_HEARD, heard, cluster, node.name());
-      sight
+      observations
           .report()
           .ifPresent(h ->
               page.set(
@@ -42,9 +42,10 @@ final class NodeGauges {
   }
 
   /** Sets the state of each node as the leader judges it. */
-  static void tell(GaugeReadings page, ClusterView view, Map<NodeId, ServerDetails> details) {
+  static void addGauges(GaugeReadings page, ClusterView view, Map<NodeId, ServerDetails> details) {
     String cluster = view.state().id().name();
-    Optional<Reign> reign = view.state().confirmed().map(_ -> view.state().reigns().getLast());
+    Optional<PrimaryEpoch> primaryEpoch =
+        view.state().confirmed().map(_ -> view.state().primaryEpochs().getLast());
     view.state()
         .nodes()
         .byId()
@@ -59,17 +60,17 @@ final class NodeGauges {
               shown.role().name().toLowerCase(Locale.ROOT),
               shown.state().name().toLowerCase(Locale.ROOT));
           boolean acknowledges =
-              reign.filter(r -> ClusterGauges.activeRule(r).names(id)).isPresent();
+              primaryEpoch.filter(r -> ClusterGauges.activeRule(r).names(id)).isPresent();
           page.set(ManagerMetric.NODE_SYNC_STANDBY, acknowledges, cluster, name);
           page.set(ManagerMetric.NODE_REBUILD, node.rebuild().isPresent(), cluster, name);
           shown
               .lag()
               .ifPresent(lag ->
-                  tellLag(page, lag, NodeStatusMapper.lagTimes(view, lag, details), cluster, name));
+                  addLag(page, lag, NodeStatusMapper.lagTimes(view, lag, details), cluster, name));
         });
   }
 
-  private static void tellLag(
+  private static void addLag(
       GaugeReadings page, DisplayedNode.Lag lag, LagTimes times, String cluster, String node) {
     page.set(ManagerMetric.NODE_LAG_BYTES, lag.write(), cluster, node, "write");
     if (times.hasWriteMillis()) {

@@ -1,13 +1,13 @@
 package dev.primacy.manager.metrics;
 
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.FencingEvidence;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.operation.OperationRecord.Outcome;
 import dev.primacy.core.operation.PhaseTime;
-import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.wire.ApiEnums;
@@ -27,11 +27,11 @@ import java.util.TreeSet;
 public final class OperationCounts {
 
   /** The operations of a cluster that had ended when it was last looked at. */
-  private record Looked(long revision, SortedSet<Long> ended) {}
+  private record Counted(long revision, SortedSet<Long> ended) {}
 
   private final Metrics metrics;
   private final long sinceMillis;
-  private final SortedMap<ClusterId, Looked> looked = new TreeMap<>();
+  private final SortedMap<ClusterId, Counted> counted = new TreeMap<>();
 
   /**
    * @param sinceMillis the wall-clock time at which this process started, in milliseconds. After a
@@ -43,8 +43,8 @@ public final class OperationCounts {
   }
 
   /** Takes the newest state of a cluster. */
-  public void look(ClusterState state) {
-    Looked before = looked.get(state.id());
+  public void update(ClusterState state) {
+    Counted before = counted.get(state.id());
     if (before != null && before.revision() == state.revision()) {
       return;
     }
@@ -57,7 +57,7 @@ public final class OperationCounts {
         }
       }
     }
-    looked.put(state.id(), new Looked(state.revision(), ended));
+    counted.put(state.id(), new Counted(state.revision(), ended));
   }
 
   private boolean isOfToday(OperationRecord record) {

@@ -1,7 +1,5 @@
 package dev.primacy.manager.operator;
 
-import dev.primacy.manager.agents.AgentStreams;
-import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.Refusal.Reason;
 import dev.primacy.api.v1.RecoverClusterRequest;
@@ -10,18 +8,20 @@ import dev.primacy.api.v1.RecoveryDoubt;
 import dev.primacy.consensus.UnreadableException;
 import dev.primacy.consensus.codec.ClusterRecordText;
 import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Names;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.RecordCopy;
 import dev.primacy.core.recovery.ClusterRecoverySource;
 import dev.primacy.core.recovery.RecoveryPlan;
+import dev.primacy.manager.agents.AgentStreams;
+import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.wire.ApiEnums;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -44,10 +44,10 @@ import org.slf4j.LoggerFactory;
  */
 final class ClusterRecovery {
 
-  private static final long PATIENCE_NANOS = 5_000_000_000L;
+  private static final long TIMEOUT_NANOS = 5_000_000_000L;
   private static final long PAUSE_NANOS = 50_000_000;
 
-  private static final Logger LOG = LoggerFactory.getLogger(ClusterRecovery.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(ClusterRecovery.class);
 
   private final AgentStreams agents;
   private final Function<ClusterId, Optional<ClusterState>> states;
@@ -65,7 +65,7 @@ final class ClusterRecovery {
 
   RecoverClusterResponse handle(RecoverClusterRequest request) {
     ClusterId cluster = cluster(request.getCluster());
-    List<ClusterRecoverySource> now = testimonies(cluster, _ -> true);
+    List<ClusterRecoverySource> now = sources(cluster, _ -> true);
     if (isObeyed(cluster, now)) {
       return RecoverClusterResponse.newBuilder()
           .setCluster(cluster.name())
@@ -78,14 +78,14 @@ final class ClusterRecovery {
       return answer(plan, false);
     }
     RecoveryGeneration generation = RecoveryPlan.nextGeneration(now, draws.nextLong());
-    List<ClusterRecoverySource> sworn = promised(cluster, now, generation);
-    RecoveryPlan last = plan(cluster, sworn);
+    List<ClusterRecoverySource> promisedSources = promised(cluster, now, generation);
+    RecoveryPlan last = plan(cluster, promisedSources);
     if (!last.isPossible(gone)) {
       return answer(last, false);
     }
     RecoverCluster change = last.entry(gone, generation);
-    LOG.warn(
-        "cluster={} is being recovered from its agents at epoch {}, revision {} by order of {}; heard {}, missing {}, doubt {}",
+    LOGGER.warn(
+        "cluster={} is being recovered from its agents at epoch {}, revision {} at the request of {}; heard {}, missing {}, doubt {}",
         cluster,
         last.record().epoch(),
         last.record().revision(),
@@ -104,8 +104,8 @@ final class ClusterRecovery {
     return new ClusterId(name);
   }
 
-  private static RecoveryPlan plan(ClusterId cluster, List<ClusterRecoverySource> testimonies) {
-    return RecoveryPlan.of(testimonies)
+  private static RecoveryPlan plan(ClusterId cluster, List<ClusterRecoverySource> sources) {
+    return RecoveryPlan.of(sources)
         .orElseThrow(() ->
             Refusal.of(
                     Reason.UNKNOWN_CLUSTER,
@@ -134,35 +134,33 @@ final class ClusterRecovery {
    * Whether the agents already obey these managers. Then there is nothing to recover, as when a
    * request is repeated.
    */
-  private boolean isObeyed(ClusterId cluster, List<ClusterRecoverySource> testimonies) {
+  private boolean isObeyed(ClusterId cluster, List<ClusterRecoverySource> sources) {
     Optional<ClusterState> known = states.apply(cluster);
-    return known.isPresent()
-        && testimonies.stream().noneMatch(t -> t.report().isBeyond(known.get()));
+    return known.isPresent() && sources.stream().noneMatch(t -> t.report().isBeyond(known.get()));
   }
 
-  private List<ClusterRecoverySource> testimonies(
-      ClusterId cluster, Predicate<AgentReport> wanted) {
+  private List<ClusterRecoverySource> sources(ClusterId cluster, Predicate<AgentReport> wanted) {
     SortedMap<NodeId, AgentReport> heard = agents.heard(cluster);
-    heard.values().removeIf(report -> !report.memory().born() || !wanted.test(report));
+    heard.values().removeIf(report -> !report.memory().enrolled() || !wanted.test(report));
     List<NodeId> nodes = List.copyOf(heard.keySet());
     List<Optional<RecordCopy>> records = agents.records(cluster, nodes);
-    List<ClusterRecoverySource> testimonies = new ArrayList<>();
+    List<ClusterRecoverySource> sources = new ArrayList<>();
     for (int i = 0; i < nodes.size(); i++) {
       AgentReport report = Objects.requireNonNull(heard.get(nodes.get(i)));
       records
           .get(i)
           .flatMap(copy -> read(report.node(), copy))
           .ifPresent(kept ->
-              testimonies.add(new ClusterRecoverySource(report, kept.record(), kept.orderedAt())));
+              sources.add(new ClusterRecoverySource(report, kept.record(), kept.orderedAt())));
     }
-    return testimonies;
+    return sources;
   }
 
   private static Optional<ClusterRecordText.Kept> read(NodeId node, RecordCopy copy) {
     try {
       return copy.isPresent() ? Optional.of(ClusterRecordText.read(copy.text())) : Optional.empty();
     } catch (UnreadableException e) {
-      LOG.error(
+      LOGGER.error(
           "node={} keeps a record that this version cannot read, so the recovery ignores it: {}",
           node,
           e.getMessage());
@@ -176,31 +174,36 @@ final class ClusterRecovery {
    */
   private List<ClusterRecoverySource> promised(
       ClusterId cluster, List<ClusterRecoverySource> asked, RecoveryGeneration generation) {
-    long deadline = System.nanoTime() + PATIENCE_NANOS;
-    Predicate<AgentReport> sworn = r -> r.memory().accepted().generation().equals(generation);
+    long deadline = System.nanoTime() + TIMEOUT_NANOS;
+    Predicate<AgentReport> hasPromised = r -> r.memory().accepted().generation().equals(generation);
     while (deadline - System.nanoTime() > 0) {
       SortedMap<NodeId, AgentReport> heard = agents.heard(cluster);
       boolean all =
           asked.stream()
               .map(ClusterRecoverySource::node)
-              .allMatch(node -> Optional.ofNullable(heard.get(node)).filter(sworn).isPresent());
+              .allMatch(
+                  node -> Optional.ofNullable(heard.get(node)).filter(hasPromised).isPresent());
       if (all) {
         break;
       }
       heard.values().stream()
-          .filter(sworn.negate())
-          .forEach(report -> agents.send(cluster, report.node(), Order.pledge(generation)));
+          .filter(hasPromised.negate())
+          .forEach(
+              report -> agents.send(cluster, report.node(), Order.generationPromise(generation)));
       LockSupport.parkNanos(PAUSE_NANOS);
     }
-    return testimonies(cluster, sworn);
+    return sources(cluster, hasPromised);
   }
 
   private static RecoverClusterResponse answer(RecoveryPlan plan, boolean recovered) {
     ClusterState record = plan.record();
     return RecoverClusterResponse.newBuilder()
         .setCluster(record.id().name())
-        .setPrimary(record.reigns().isEmpty() ? "" : record.reigns().getLast().primary().name())
-        .setEpoch(record.confirmed().map(Reign::epoch).map(e -> e.number()).orElse(0L))
+        .setPrimary(
+            record.primaryEpochs().isEmpty()
+                ? ""
+                : record.primaryEpochs().getLast().primary().name())
+        .setEpoch(record.confirmed().map(PrimaryEpoch::epoch).map(e -> e.number()).orElse(0L))
         .addAllHeard(plan.heard().stream().map(NodeId::name).toList())
         .addAllMissing(plan.missing().stream().map(NodeId::name).toList())
         .setDoubt(

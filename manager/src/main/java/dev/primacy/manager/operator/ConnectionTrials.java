@@ -1,11 +1,11 @@
 package dev.primacy.manager.operator;
 
-import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.control.ReplicatedClusters;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -21,9 +21,9 @@ final class ConnectionTrials {
    * An agent gives up connecting after 0.5 s. With {@code QuestionsToAgents.PATIENCE}, this is
    * shorter than the time that an operator's command waits for one answer.
    */
-  private static final Duration PATIENCE = Duration.ofMillis(700);
+  private static final Duration TIMEOUT = Duration.ofMillis(700);
 
-  private static final Duration BETWEEN_LOOKS = Duration.ofMillis(10);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
   /** Asks the agent of {@code standby} to try to connect to {@code node}. */
   interface Agents {
@@ -57,14 +57,14 @@ final class ConnectionTrials {
   }
 
   private void await(ClusterId cluster, NodeId target, List<NodeId> others, MonoTime begun) {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (deadline - System.nanoTime() > 0 && !haveTried(cluster, target, others, begun)) {
-      LockSupport.parkNanos(BETWEEN_LOOKS.toNanos());
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }
   }
 
   private boolean haveTried(ClusterId cluster, NodeId target, List<NodeId> others, MonoTime begun) {
-    var results = clusters.view(cluster.name()).sight(target).asked();
+    var results = clusters.view(cluster.name()).observations(target).asked();
     return others.stream()
         .allMatch(node ->
             Optional.ofNullable(results.get(node))

@@ -1,17 +1,17 @@
 package dev.primacy.manager.operator;
 
-import dev.primacy.manager.agents.AgentStreams;
-import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.Refusal.Reason;
 import dev.primacy.api.v1.CreateClusterRequest;
 import dev.primacy.api.v1.CreateClusterResponse;
 import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.Entry;
-import dev.primacy.core.id.Names;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.Policy.Budget;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.Names;
+import dev.primacy.manager.agents.AgentStreams;
+import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.wire.ValueMapper;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,8 +1,5 @@
 package dev.primacy.manager.operator;
 
-import dev.primacy.manager.agents.AgentStreams;
-import dev.primacy.manager.control.ReplicatedClusters;
-import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ConnectedAgentsRequest;
 import dev.primacy.api.v1.ConnectedAgentsResponse;
@@ -10,12 +7,15 @@ import dev.primacy.api.v1.DeleteClusterRequest;
 import dev.primacy.api.v1.DeleteClusterResponse;
 import dev.primacy.api.v1.OperatorServiceGrpc;
 import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.Names;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.manager.agents.AgentStreams;
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.peers.PeerManagers;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedMap;

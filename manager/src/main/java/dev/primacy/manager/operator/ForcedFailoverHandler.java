@@ -1,20 +1,20 @@
 package dev.primacy.manager.operator;
 
-import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.api.v1.FailoverFinding;
 import dev.primacy.api.v1.FailoverRequest;
 import dev.primacy.api.v1.FailoverResponse;
 import dev.primacy.api.v1.UnprovenRule;
+import dev.primacy.core.candidate.OperatorStatement;
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.ForcedFailover.Accepted;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
-import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
-import dev.primacy.core.candidate.OperatorStatement;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.ValueMapper;
 import java.util.Optional;
@@ -43,7 +43,7 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
     EpochCause cause =
         new EpochCause(plan.from(), view.judgement().verdict(), view.judgement().evidence());
     ReplicatedCommand command =
-        new ReplicatedCommand.BeginForcedFailover(order(view, plan, request), cause);
+        new ReplicatedCommand.BeginForcedFailover(toCommand(view, plan, request), cause);
     return answer(plan, view, clusters.change(state, command));
   }
 
@@ -59,7 +59,7 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
                 plan.lacks());
   }
 
-  private static ForcedFailover order(
+  private static ForcedFailover toCommand(
       ClusterView view, ForcedFailoverPreflight plan, FailoverRequest request) {
     Optional<Accepted> accepted =
         request.hasAcceptDataLoss()
@@ -99,10 +99,10 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
         : Optional.empty();
   }
 
-  private static boolean covers(ForcedFailover order, FailoverRequest request) {
-    long before = order.accepted().map(Accepted::bytes).orElse(-1L);
+  private static boolean covers(ForcedFailover requested, FailoverRequest request) {
+    long before = requested.accepted().map(Accepted::bytes).orElse(-1L);
     long now = request.hasAcceptDataLoss() ? request.getAcceptDataLoss() : -1;
-    return now <= before && (order.fromIsDown() || !request.getPrimaryIsDown());
+    return now <= before && (requested.fromIsDown() || !request.getPrimaryIsDown());
   }
 
   static FailoverResponse answer(ForcedFailoverPreflight plan, ClusterView view, long operation) {
@@ -136,7 +136,7 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
         .setEpoch(gap.epoch())
         .setNumber(gap.number())
         .setRule(gap.rule())
-        .addAllIntactStandbys(gap.vouching().stream().map(NodeId::name).toList())
+        .addAllIntactStandbys(gap.intactStandbys().stream().map(NodeId::name).toList())
         .setNeeded(gap.needed())
         .build();
   }

@@ -2,13 +2,13 @@ package dev.primacy.manager.operator;
 
 import dev.primacy.api.v1.FailoverResponse;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.view.ClusterView;
-import dev.primacy.core.preflight.ForcedFailoverPreflight;
-import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.preflight.ForcedFailoverPreflight;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.wal.Position;
 import java.util.Comparator;
 import java.util.Optional;
 

@@ -17,9 +17,9 @@ import dev.primacy.api.v1.PreflightWarning;
 import dev.primacy.api.v1.PreflightWarningKind;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerInventory;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.PromotionPriority;
-import dev.primacy.core.durability.Reign;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.monitor.ActivityInspector;
 import java.time.Duration;
@@ -36,7 +36,7 @@ import java.util.stream.Stream;
  */
 final class PreflightWarnings {
 
-  private static final int MOST_NAMED = 10;
+  private static final int MAX_NAMED = 10;
 
   /** How many finished WAL files a healthy archiver may still have to archive. */
   private static final long USUALLY_UNARCHIVED = 1;
@@ -55,7 +55,7 @@ final class PreflightWarnings {
     return view.runningPrimary().isEmpty()
         ? List.of()
         : Stream.concat(
-                Stream.of(view.state().reigns().getLast().primary()),
+                Stream.of(view.state().primaryEpochs().getLast().primary()),
                 view.state().nodes().ids().stream()
                     .filter(id -> view.runningStandby(id).isPresent() && !isExcluded(view, id)))
             .toList();
@@ -76,7 +76,7 @@ final class PreflightWarnings {
     all.addIfSilent(primary);
     standbys.forEach(all::addIfSilent);
     all.compare(primary, standbys);
-    all.addRisks(view, view.state().reigns().getLast());
+    all.addRisks(view, view.state().primaryEpochs().getLast());
     return List.copyOf(all.warnings);
   }
 
@@ -225,16 +225,16 @@ final class PreflightWarnings {
     }
   }
 
-  private void addRisks(ClusterView view, Reign reign) {
+  private void addRisks(ClusterView view, PrimaryEpoch primaryEpoch) {
     for (NodeId id : view.state().nodes().ids()) {
-      if (reign.newestRule().rule().names(id)
+      if (primaryEpoch.newestRule().rule().names(id)
           && !view.state().nodes().find(id).orElseThrow().settings().acknowledge()) {
         add(
             PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
             id
                 + " has acknowledge: false, but commits wait for it until another standby can replace it");
       }
-      if (isExcluded(view, id) && !id.equals(reign.primary())) {
+      if (isExcluded(view, id) && !id.equals(primaryEpoch.primary())) {
         add(
             PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
             id
@@ -242,7 +242,7 @@ final class PreflightWarnings {
                 + " prefer_not avoids that");
       }
     }
-    if (reign.mayBeAsync() && view.state().policy().lease().isEmpty()) {
+    if (primaryEpoch.mayBeAsync() && view.state().policy().lease().isEmpty()) {
       add(
           PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
           "commits wait for no standby and there is no lease, so a failover needs an operator if"
@@ -262,10 +262,10 @@ final class PreflightWarnings {
   }
 
   private static String some(List<String> all) {
-    return all.size() <= MOST_NAMED
+    return all.size() <= MAX_NAMED
         ? String.join(", ", all)
         : "%s and %d more"
-            .formatted(String.join(", ", all.subList(0, MOST_NAMED)), all.size() - MOST_NAMED);
+            .formatted(String.join(", ", all.subList(0, MAX_NAMED)), all.size() - MAX_NAMED);
   }
 
   private void add(PreflightWarningKind kind, String found) {

@@ -1,16 +1,16 @@
 package dev.primacy.manager.operator;
 
-import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
-import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.preflight.ReinitPreflight;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.control.ReplicatedClusters;
 import java.util.Optional;
 
 /** Handles requests to replace a standby's data by a copy of the primary's. */

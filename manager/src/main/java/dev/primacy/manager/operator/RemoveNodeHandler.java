@@ -1,13 +1,13 @@
 package dev.primacy.manager.operator;
 
-import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.RemoveNodeRequest;
 import dev.primacy.api.v1.RemoveNodeResponse;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.control.ReplicatedClusters;
 import java.util.Optional;
 
 /** Handles requests to forget a node. */

@@ -1,15 +1,5 @@
 package dev.primacy.manager.operator;
 
-import dev.primacy.manager.rpc.RequestRouter;
-import dev.primacy.manager.group.GroupChanges;
-import dev.primacy.manager.group.LeaveGroupHandler;
-import dev.primacy.manager.control.ReplicatedClusters;
-import dev.primacy.manager.peers.JoinedGroup;
-import dev.primacy.manager.agents.PoolerStreams;
-import dev.primacy.manager.agents.AgentStreams;
-import dev.primacy.manager.group.HandoverHandler;
-import dev.primacy.manager.config.ManagerSettings;
-import dev.primacy.manager.peers.PeerManagers;
 import static dev.primacy.api.v1.AuditServiceGrpc.getRecordMethod;
 import static dev.primacy.api.v1.HandoverServiceGrpc.getHandOverMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getConnectedAgentsMethod;
@@ -33,10 +23,20 @@ import static dev.primacy.api.v1.RecoveryServiceGrpc.getReplaceManagerMethod;
 import dev.primacy.api.v1.AuditServiceGrpc;
 import dev.primacy.api.v1.HandoverServiceGrpc;
 import dev.primacy.api.v1.OperatorServiceGrpc;
-import dev.primacy.api.v1.OrderRecord;
 import dev.primacy.api.v1.RecordResponse;
 import dev.primacy.api.v1.RecoveryServiceGrpc;
+import dev.primacy.api.v1.RequestRecord;
 import dev.primacy.core.cluster.Entry;
+import dev.primacy.manager.agents.AgentStreams;
+import dev.primacy.manager.agents.PoolerStreams;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.group.GroupChanges;
+import dev.primacy.manager.group.HandoverHandler;
+import dev.primacy.manager.group.LeaveGroupHandler;
+import dev.primacy.manager.peers.JoinedGroup;
+import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.manager.rpc.RequestRouter;
 import dev.primacy.wire.OperationMapper;
 import io.grpc.BindableService;
 import java.util.List;
@@ -98,8 +98,8 @@ public record RequestRoutes(
     router.add(getRecordMethod(), this::addToHistory);
   }
 
-  private RecordResponse addToHistory(OrderRecord request) {
-    clusters.commit(new Entry.Change.RecordOrder(OperationMapper.read(request)));
+  private RecordResponse addToHistory(RequestRecord request) {
+    clusters.commit(new Entry.Change.RecordRequest(OperationMapper.read(request)));
     return RecordResponse.getDefaultInstance();
   }
 }

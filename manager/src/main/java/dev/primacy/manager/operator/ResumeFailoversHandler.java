@@ -1,10 +1,10 @@
 package dev.primacy.manager.operator;
 
-import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.api.v1.ResumeFailoversRequest;
 import dev.primacy.api.v1.ResumeFailoversResponse;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.manager.control.ReplicatedClusters;
 
 /** Handles requests to end the delay of failovers, after the failover budget was spent. */
 record ResumeFailoversHandler(ReplicatedClusters clusters) {

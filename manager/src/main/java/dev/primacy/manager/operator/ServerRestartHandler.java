@@ -1,13 +1,13 @@
 package dev.primacy.manager.operator;
 
-import dev.primacy.manager.agents.AgentStreams;
-import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.RestartServerRequest;
 import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.manager.agents.AgentStreams;
+import dev.primacy.manager.control.ReplicatedClusters;
 
 /**
  * Handles requests to restart the server of a standby. Nothing is written to the log, because the

@@ -1,11 +1,5 @@
 package dev.primacy.manager.operator;
 
-import dev.primacy.manager.group.ManagerStatusMapper;
-import dev.primacy.manager.control.ReplicatedClusters;
-import dev.primacy.manager.agents.PoolerStreams;
-import dev.primacy.manager.agents.AgentStreams;
-import dev.primacy.manager.config.ManagerSettings;
-import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.api.v1.ExplainRequest;
 import dev.primacy.api.v1.ExplainResponse;
 import dev.primacy.api.v1.HistoryResponse;
@@ -15,14 +9,20 @@ import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.Entry;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Names;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.agents.AgentStreams;
+import dev.primacy.manager.agents.PoolerStreams;
+import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.group.ManagerStatusMapper;
 import dev.primacy.manager.operator.PreflightWarnings.Inspected;
+import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.ClusterStatusMapper;
 import dev.primacy.wire.NodeStatusMapper;
@@ -124,16 +124,17 @@ public record StatusQueries(
     boolean hasOnlyRequests =
         Names.isName(cluster)
             && log.state().find(new ClusterId(cluster)).isEmpty()
-            && log.state().orders().stream().anyMatch(order -> order.cluster().equals(cluster));
+            && log.state().requests().stream()
+                .anyMatch(recorded -> recorded.cluster().equals(cluster));
     if (!hasOnlyRequests) {
       clusters.view(cluster).state().history().stream()
           .map(OperationMapper::write)
           .forEach(response::addOperations);
     }
-    log.state().orders().stream()
-        .filter(order -> order.cluster().isEmpty() || order.cluster().equals(cluster))
+    log.state().requests().stream()
+        .filter(recorded -> recorded.cluster().isEmpty() || recorded.cluster().equals(cluster))
         .map(OperationMapper::write)
-        .forEach(response::addOrders);
+        .forEach(response::addRequests);
     return response.build();
   }
 

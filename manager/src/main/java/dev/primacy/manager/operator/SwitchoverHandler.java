@@ -1,6 +1,5 @@
 package dev.primacy.manager.operator;
 
-import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.PreflightWarning;
 import dev.primacy.api.v1.PreflightWarningKind;
@@ -9,16 +8,17 @@ import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Switchover;
-import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.preflight.ExpectedTakeover;
 import dev.primacy.core.preflight.SwitchoverPreflight;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.manager.operator.PreflightWarnings.Inspected;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.WriteGapEstimate;
@@ -103,8 +103,8 @@ final class SwitchoverHandler {
     if (!clear) {
       return answer(from, to, findings, 0).build();
     }
-    Switchover order = new Switchover(from, to, request.getRequestedBy());
-    long operation = clusters.change(state, new ReplicatedCommand.PrepareSwitchover(order));
+    Switchover command = new Switchover(from, to, request.getRequestedBy());
+    long operation = clusters.change(state, new ReplicatedCommand.PrepareSwitchover(command));
     return answer(from, to, findings, operation).build();
   }
 
@@ -136,8 +136,8 @@ final class SwitchoverHandler {
   /** Returns the node to which a switchover in progress moves the primary. */
   private static Optional<NodeId> next(ClusterState state) {
     return switch (state.operation()) {
-      case Operation.PreparingSwitchover preparing -> Optional.of(preparing.order().to());
-      case Operation.StoppingPrimary stopping -> Optional.of(stopping.order().to());
+      case Operation.PreparingSwitchover preparing -> Optional.of(preparing.request().to());
+      case Operation.StoppingPrimary stopping -> Optional.of(stopping.request().to());
       case Operation.ChoosingPrimary choosing -> choosing.preferred();
       case Operation.Created _,
           Operation.Bootstrapping _,

@@ -1,7 +1,5 @@
 package dev.primacy.manager.peers;
 
-import dev.primacy.manager.config.ManagerSettings;
-import dev.primacy.manager.config.OtherManagers;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.ForwardRequest;
 import dev.primacy.api.v1.ForwardResponse;
@@ -16,6 +14,8 @@ import dev.primacy.api.v1.ShareProbesResponse;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.config.OtherManagers;
 import io.grpc.CallOptions;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -243,7 +243,8 @@ public final class PeerManagers implements AutoCloseable {
    * Sends a request that changes nothing to each other manager. The answer is empty for a manager
    * that gives none in time.
    */
-  public <Q, A> SortedMap<ManagerId, Optional<A>> askEach(MethodDescriptor<Q, A> method, Q request) {
+  public <Q, A> SortedMap<ManagerId, Optional<A>> askEach(
+      MethodDescriptor<Q, A> method, Q request) {
     SortedMap<ManagerId, Optional<A>> answers = new TreeMap<>();
     for (ManagerId manager : others.addresses().keySet()) {
       CallOptions options =

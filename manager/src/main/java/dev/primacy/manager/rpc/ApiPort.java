@@ -1,12 +1,12 @@
 package dev.primacy.manager.rpc;
 
-import dev.primacy.manager.topology.TopologyPublisher;
-import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.AgentServiceGrpc;
-import dev.primacy.api.v1.OrderRecord;
+import dev.primacy.api.v1.RequestRecord;
 import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.core.id.Address;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.topology.TopologyPublisher;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -50,15 +50,16 @@ public final class ApiPort {
 
   private ApiPort() {}
 
-  public static NettyServerBuilder server(ManagerSettings settings, Consumer<OrderRecord> history) {
+  public static NettyServerBuilder server(
+      ManagerSettings settings, Consumer<RequestRecord> history) {
     Address address = settings.self().api();
     return server(new InetSocketAddress(address.host(), address.port()), settings.tls(), history);
   }
 
   public static NettyServerBuilder server(
-      InetSocketAddress address, Optional<TlsFiles> tls, Consumer<OrderRecord> history) {
+      InetSocketAddress address, Optional<TlsFiles> tls, Consumer<RequestRecord> history) {
     NettyServerBuilder builder =
-        new ApiPortLimiter(TopologyPublisher.MOST_SUBSCRIBERS, LONGEST_SILENCE)
+        new ApiPortLimiter(TopologyPublisher.MAX_SUBSCRIBERS, LONGEST_SILENCE)
             .addTo(NettyServerBuilder.forAddress(address, ConnectionSecurity.ofManager(tls)))
             // The same threads accept and serve. So a crowd of new callers waits in the kernel's
             // queue, and its handshakes take turns with the agents' reports.

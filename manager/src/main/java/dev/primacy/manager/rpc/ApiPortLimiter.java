@@ -28,11 +28,11 @@ import org.slf4j.LoggerFactory;
 @ChannelHandler.Sharable
 final class ApiPortLimiter extends ChannelInboundHandlerAdapter {
 
-  private static final Logger LOG = LoggerFactory.getLogger(ApiPortLimiter.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(ApiPortLimiter.class);
 
   private final ConnectionLimit all;
   // A handshake needs more memory than a subscriber, and no certificate.
-  private final ConnectionLimit handshakes = new ConnectionLimit("api", LOG::warn);
+  private final ConnectionLimit handshakes = new ConnectionLimit("api", LOGGER::warn);
   private final Map<InetSocketAddress, Channel> inHandshake = new ConcurrentHashMap<>();
   private final Duration longestSilence;
 
@@ -41,7 +41,7 @@ final class ApiPortLimiter extends ChannelInboundHandlerAdapter {
    *     handshake
    */
   ApiPortLimiter(int subscribers, Duration longestSilence) {
-    this.all = new ConnectionLimit("api", subscribers, LOG::warn);
+    this.all = new ConnectionLimit("api", subscribers, LOGGER::warn);
     this.longestSilence = longestSilence;
   }
 

@@ -1,6 +1,6 @@
 package dev.primacy.manager.rpc;
 
-import dev.primacy.api.v1.OrderRecord;
+import dev.primacy.api.v1.RequestRecord;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -15,31 +15,32 @@ import org.slf4j.LoggerFactory;
  */
 public final class AuditQueue implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(AuditQueue.class);
-  private static final int MOST_WAITING = 100;
+  private static final Logger LOGGER = LoggerFactory.getLogger(AuditQueue.class);
+  private static final int MAX_WAITING = 100;
   private static final Duration PAUSE = Duration.ofMillis(500);
 
-  private final BlockingQueue<OrderRecord> waiting = new ArrayBlockingQueue<>(MOST_WAITING);
+  private final BlockingQueue<RequestRecord> waiting = new ArrayBlockingQueue<>(MAX_WAITING);
   private final Thread thread;
 
   /**
    * @param log writes one request, or throws {@link StatusRuntimeException}
    */
-  public AuditQueue(Consumer<OrderRecord> log) {
+  public AuditQueue(Consumer<RequestRecord> log) {
     thread = Thread.ofVirtual().name("audit").start(() -> run(log));
   }
 
-  public void add(OrderRecord request) {
+  public void add(RequestRecord request) {
     if (!waiting.offer(request)) {
-      LOG.warn(
-          "too many requests wait for a leader, so the history will lack: {}", request.getOrder());
+      LOGGER.warn(
+          "too many requests wait for a leader, so the history will lack: {}",
+          request.getRequest());
     }
   }
 
-  private void run(Consumer<OrderRecord> log) {
+  private void run(Consumer<RequestRecord> log) {
     try {
       while (true) {
-        OrderRecord request = waiting.take();
+        RequestRecord request = waiting.take();
         while (!isWritten(request, log)) {
           Thread.sleep(PAUSE);
         }
@@ -49,12 +50,12 @@ public final class AuditQueue implements AutoCloseable {
     }
   }
 
-  private static boolean isWritten(OrderRecord request, Consumer<OrderRecord> log) {
+  private static boolean isWritten(RequestRecord request, Consumer<RequestRecord> log) {
     try {
       log.accept(request);
       return true;
     } catch (StatusRuntimeException e) {
-      LOG.debug("a request is not in the history yet", e);
+      LOGGER.debug("a request is not in the history yet", e);
       return false;
     }
   }

@@ -32,9 +32,9 @@ import org.slf4j.LoggerFactory;
 public final class CallerCheck implements ServerInterceptor {
 
   private static final Context.Key<CertificateHolder> CALLER = Context.key("caller");
-  private static final Logger LOG = LoggerFactory.getLogger(CallerCheck.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(CallerCheck.class);
 
-  private final Consumer<String> warnings = new WarningLimit(LOG::warn);
+  private final Consumer<String> warnings = new WarningLimit(LOGGER::warn);
 
   /** Returns the caller of the current call; empty without TLS. */
   public static Optional<CertificateHolder> caller() {

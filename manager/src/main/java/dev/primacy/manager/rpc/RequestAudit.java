@@ -3,7 +3,7 @@ package dev.primacy.manager.rpc;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.primacy.api.Refusal;
-import dev.primacy.api.v1.OrderRecord;
+import dev.primacy.api.v1.RequestRecord;
 import dev.primacy.os.WallClock;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -28,16 +28,16 @@ import org.slf4j.LoggerFactory;
  */
 final class RequestAudit implements ServerInterceptor {
 
-  private static final Logger LOG = LoggerFactory.getLogger(RequestAudit.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(RequestAudit.class);
   private static final int LONGEST_TEXT = 300;
   private static final String UNKNOWN = "outcome unknown: ";
 
-  private final Consumer<OrderRecord> history;
+  private final Consumer<RequestRecord> history;
 
   /**
    * @param history receives each request with its answer, except dry runs
    */
-  RequestAudit(Consumer<OrderRecord> history) {
+  RequestAudit(Consumer<RequestRecord> history) {
     this.history = history;
   }
 
@@ -68,7 +68,7 @@ final class RequestAudit implements ServerInterceptor {
   }
 
   private final class AuditedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
-    private final OrderRecord.Builder record = OrderRecord.newBuilder();
+    private final RequestRecord.Builder record = RequestRecord.newBuilder();
     private boolean isForHistory;
 
     AuditedCall(ServerCall<Q, A> call) {
@@ -83,8 +83,9 @@ final class RequestAudit implements ServerInterceptor {
     void received(Message request) {
       isForHistory = !isDryRun(request);
       record.setCluster(brief(field(request, "cluster").orElse("").toString()));
-      record.setOrder(brief(getMethodDescriptor().getBareMethodName() + arguments(request)));
-      LOG.info("cluster={} {} requests {}", record.getCluster(), record.getBy(), record.getOrder());
+      record.setRequest(brief(getMethodDescriptor().getBareMethodName() + arguments(request)));
+      LOGGER.info(
+          "cluster={} {} requests {}", record.getCluster(), record.getBy(), record.getRequest());
     }
 
     @Override
@@ -106,7 +107,7 @@ final class RequestAudit implements ServerInterceptor {
     }
 
     void ended() {
-      LOG.info("{} requested {}: {}", record.getBy(), record.getOrder(), record.getAnswer());
+      LOGGER.info("{} requested {}: {}", record.getBy(), record.getRequest(), record.getAnswer());
       if (isForHistory) {
         history.accept(record.build());
       }

@@ -1,7 +1,5 @@
 package dev.primacy.manager.rpc;
 
-import dev.primacy.manager.control.ReplicatedClusters;
-import dev.primacy.manager.peers.PeerManagers;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.primacy.api.Refusal;
@@ -10,6 +8,8 @@ import dev.primacy.api.v1.ForwardRequest;
 import dev.primacy.api.v1.ForwardResponse;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.peers.PeerManagers;
 import io.grpc.BindableService;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
@@ -35,7 +35,7 @@ import java.util.function.Supplier;
  */
 public final class RequestRouter {
 
-  private static final int MOST_TRIES = 5;
+  private static final int MAX_TRIES = 5;
 
   private record Route<Q extends Message, A extends Message>(
       MethodDescriptor<Q, A> method, Function<Q, A> handler) {}
@@ -117,7 +117,7 @@ public final class RequestRouter {
       try {
         return route.handler().apply(request);
       } catch (ReplicatedClusters.ChangedMeanwhileException e) {
-        if (tries == MOST_TRIES) {
+        if (tries == MAX_TRIES) {
           throw Refusal.of(
                   Reason.STALE,
                   "the cluster kept changing, so nothing was ordered; repeat the command")

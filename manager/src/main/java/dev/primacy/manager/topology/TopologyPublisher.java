@@ -1,7 +1,5 @@
 package dev.primacy.manager.topology;
 
-import dev.primacy.manager.control.UnknownClusterRefusal;
-import dev.primacy.manager.config.OtherManagers;
 import dev.primacy.api.v1.GetTopologyRequest;
 import dev.primacy.api.v1.GetTopologyResponse;
 import dev.primacy.api.v1.TopologyHeartbeat;
@@ -10,15 +8,17 @@ import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
 import dev.primacy.consensus.LogStatus;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterTopology;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.id.ManagerId;
-import dev.primacy.core.id.Names;
 import dev.primacy.core.control.PublishedTopologies;
 import dev.primacy.core.control.TopologyBuilder;
 import dev.primacy.core.control.TopologySubscriber;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.Names;
+import dev.primacy.manager.config.OtherManagers;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
+import dev.primacy.manager.control.UnknownClusterRefusal;
 import dev.primacy.wire.TopologyMapper;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -45,12 +45,12 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
     implements AutoCloseable {
 
   /** So two managers can serve 10,000. */
-  public static final int MOST_SUBSCRIBERS = 6000;
+  public static final int MAX_SUBSCRIBERS = 6000;
 
   private static final long HEARTBEAT_MILLIS = 1000;
   private static final int UNKNOWN_CLUSTERS = 16;
   // The manager must remember each cluster in which a subscriber is ahead of it.
-  private static final int MOST_CLUSTERS_AHEAD = 32;
+  private static final int MAX_CLUSTERS_AHEAD = 32;
 
   private final ManagerId self;
   private final Supplier<LogStatus> log;
@@ -60,8 +60,8 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
   private final AtomicReference<PublishedTopologies> offered =
       new AtomicReference<>(PublishedTopologies.NONE);
   private final TopologySender sender;
-  private final int mostSubscribers;
-  private final Semaphore room;
+  private final int maxSubscribers;
+  private final Semaphore permits;
   // Ratis may be slow to tell its status, and the sender must not wait for it.
   private final ScheduledExecutorService heartbeats =
       Executors.newSingleThreadScheduledExecutor(
@@ -71,11 +71,11 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
    * @param awaitNetwork waits until the network threads have caught up
    */
   public TopologyPublisher(
-      ManagerId self, Supplier<LogStatus> log, int mostSubscribers, Runnable awaitNetwork) {
+      ManagerId self, Supplier<LogStatus> log, int maxSubscribers, Runnable awaitNetwork) {
     this.self = self;
     this.log = log;
-    this.mostSubscribers = mostSubscribers;
-    room = new Semaphore(mostSubscribers);
+    this.maxSubscribers = maxSubscribers;
+    permits = new Semaphore(maxSubscribers);
     sender = new TopologySender(offered::get, awaitNetwork);
     var _ =
         heartbeats.scheduleWithFixedDelay(
@@ -135,7 +135,7 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
       return;
     }
     TopologySubscriber feed = feed(request);
-    if (feed.ahead().size() > MOST_CLUSTERS_AHEAD) {
+    if (feed.ahead().size() > MAX_CLUSTERS_AHEAD) {
       answer.onError(
           Status.UNAVAILABLE
               .withDescription(
@@ -145,12 +145,12 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
       return;
     }
     LogStatus status = log.get();
-    if (!room.tryAcquire()) {
+    if (!permits.tryAcquire()) {
       answer.onError(
           Status.RESOURCE_EXHAUSTED
               .withDescription(
                   "manager %s has %d subscribers already; use another manager"
-                      .formatted(self, mostSubscribers))
+                      .formatted(self, maxSubscribers))
               .asException());
       return;
     }
@@ -158,7 +158,7 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
         (ServerCallStreamObserver<WatchTopologyResponse>) answer,
         feed,
         heartbeat(status),
-        room::release);
+        permits::release);
     // The cluster may have been withdrawn since the check above.
     feed.only()
         .filter(cluster -> !topologies.containsKey(cluster))
@@ -176,7 +176,7 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
   }
 
   public int subscribers() {
-    return mostSubscribers - room.availablePermits();
+    return maxSubscribers - permits.availablePermits();
   }
 
   @Override

@@ -2,11 +2,11 @@ package dev.primacy.manager.topology;
 
 import dev.primacy.api.v1.TopologyHeartbeat;
 import dev.primacy.api.v1.WatchTopologyResponse;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.control.PublishedTopologies;
 import dev.primacy.core.control.TopologySubscriber;
 import dev.primacy.core.control.TopologySubscriber.UpdatePart;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.wire.TopologyMapper;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -33,13 +33,13 @@ import org.slf4j.LoggerFactory;
  */
 final class TopologySender implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(TopologySender.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(TopologySender.class);
 
   /** Agents share the network threads. Their reports wait for at most so many messages. */
-  static final int MOST_QUEUED_MESSAGES = 200;
+  static final int MAX_QUEUED_MESSAGES = 200;
 
   // A subscriber with more unsent bytes is not ready. gRPC's default is 32 KiB.
-  private static final int MOST_UNSENT_BYTES = 1024;
+  private static final int MAX_UNSENT_BYTES = 1024;
 
   private final Supplier<PublishedTopologies> topologies;
   private final Runnable awaitNetwork;
@@ -76,7 +76,7 @@ final class TopologySender implements AutoCloseable {
       TopologyHeartbeat heartbeat,
       Runnable onLeaving) {
     Subscriber subscriber = new Subscriber(call, position, onLeaving);
-    call.setOnReadyThreshold(MOST_UNSENT_BYTES);
+    call.setOnReadyThreshold(MAX_UNSENT_BYTES);
     call.setOnReadyHandler(subscriber::enqueue);
     call.setOnCancelHandler(subscriber::leave);
     subscribers.add(subscriber);
@@ -118,7 +118,7 @@ final class TopologySender implements AutoCloseable {
   }
 
   private void countMessage() {
-    if (++queuedMessages == MOST_QUEUED_MESSAGES) {
+    if (++queuedMessages == MAX_QUEUED_MESSAGES) {
       queuedMessages = 0;
       awaitNetwork.run();
     }
@@ -159,7 +159,7 @@ final class TopologySender implements AutoCloseable {
         }
       } catch (RuntimeException | OutOfMemoryError e) {
         // The JVM does not exit if only Netty's memory is full.
-        LOG.error(
+        LOGGER.error(
             "a subscriber could not be sent the topology, and is disconnected so that it asks"
                 + " another manager; no data is lost; if this repeats, restart this manager",
             e);

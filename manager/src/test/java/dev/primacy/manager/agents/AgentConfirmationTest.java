@@ -1,6 +1,5 @@
 package dev.primacy.manager.agents;
 
-import dev.primacy.manager.control.FakeLog;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,10 +7,11 @@ import dev.primacy.api.v1.ManagerAddress;
 import dev.primacy.api.v1.ReportsReceived;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.LogStatus.Role;
+import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.manager.control.FakeLog;
 import dev.primacy.metrics.Metrics;
 import java.util.List;
 import java.util.Optional;
@@ -69,7 +69,7 @@ final class AgentConfirmationTest {
 
   private Optional<ReportsReceived> confirmation(ClusterId of) {
     return streams.confirmation(
-        new AgentStreams.Key(of, new NodeId("a")), cluster.sights().report("a"), group);
+        new AgentStreams.Key(of, new NodeId("a")), cluster.observationsByNode().report("a"), group);
   }
 
   private static LogStatus group(Optional<ManagerId> leader, long committed) {

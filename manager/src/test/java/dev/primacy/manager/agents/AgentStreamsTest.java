@@ -1,8 +1,5 @@
 package dev.primacy.manager.agents;
 
-import dev.primacy.manager.rpc.LoopbackServer;
-import dev.primacy.manager.control.FakeLog;
-import dev.primacy.manager.CallingAgent;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,19 +8,22 @@ import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.id.ManagerId;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.MemoryBuilder;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentMemory;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.manager.CallingAgent;
+import dev.primacy.manager.control.FakeLog;
+import dev.primacy.manager.rpc.LoopbackServer;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
 import dev.primacy.tls.CertificateHolder;
@@ -50,7 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class AgentStreamsTest {
 
   private static final int SOON = 10;
-  private static final AgentMemory BORN = MemoryBuilder.aMemory().birth(5).build();
+  private static final AgentMemory ENROLLED = MemoryBuilder.aMemory().enrolmentIndex(5).build();
 
   private static final LogStatus.Member MEMBER =
       new LogStatus.Member(
@@ -97,18 +97,18 @@ final class AgentStreamsTest {
   @Test
   void anAgentIsHeardFromItsFirstReportOn() throws InterruptedException {
     CallingAgent agent = agent("b", 1);
-    agent.report(BORN, FactsBuilder.facts().build());
+    agent.report(ENROLLED, FactsBuilder.facts().build());
     assertThat(next()).isEqualTo(new ControllerInput.Connection(new NodeId("b"), true, false));
     assertThat(next()).isInstanceOf(ControllerInput.Reported.class);
   }
 
   @Test
   void onlyTheIntervalsAfterReportsOfAPrimaryAreMeasured() throws InterruptedException {
-    LocalFacts primary = aCluster().withPrimary("a").sights().report("a").facts();
+    LocalFacts primary = aCluster().withPrimary("a").observationsByNode().report("a").facts();
     LocalFacts absent = FactsBuilder.facts(new ObservedServer.Absent()).build();
     CallingAgent agent = agent("a", 1);
     List<LocalFacts> reports = List.of(primary, primary, absent, absent, absent);
-    reports.forEach(facts -> agent.report(BORN, facts));
+    reports.forEach(facts -> agent.report(ENROLLED, facts));
     assertThat(next()).isInstanceOf(ControllerInput.Connection.class);
     for (int i = 0; i < reports.size(); i++) {
       assertThat(next()).isInstanceOf(ControllerInput.Reported.class);
@@ -134,7 +134,7 @@ final class AgentStreamsTest {
       assertThat(other.refusal().reason()).isEqualTo(Refusal.Reason.NOT_ALLOWED);
       assertThat(other.refusal().message()).contains("certificate of agent " + a.name());
       CallingAgent own = new CallingAgent(secure.port(), credentials, state.id(), "a", 2);
-      own.report(BORN, FactsBuilder.facts().build());
+      own.report(ENROLLED, FactsBuilder.facts().build());
       assertThat(next()).isEqualTo(new ControllerInput.Connection(new NodeId("a"), true, false));
       own.hangUp();
     }
@@ -142,7 +142,7 @@ final class AgentStreamsTest {
 
   @Test
   void anAgentIsAskedWhatGoesOnInItsServer() throws InterruptedException {
-    agent("b", 1).report(BORN, FactsBuilder.facts().build());
+    agent("b", 1).report(ENROLLED, FactsBuilder.facts().build());
     assertThat(next()).isInstanceOf(ControllerInput.Connection.class);
     assertThat(streams.inspections().of(state.id(), List.of(new NodeId("a"), new NodeId("b"))))
         .as("the agent of a has no stream here")
@@ -150,18 +150,18 @@ final class AgentStreamsTest {
   }
 
   @Test
-  void anAgentWithoutMemoryLeavesTheOneThatLivesInPeace() throws InterruptedException {
+  void anAgentWithoutMemoryDoesNotDisplaceARunningOne() throws InterruptedException {
     CallingAgent first = agent("b", 1);
-    first.report(BORN, FactsBuilder.facts().build());
+    first.report(ENROLLED, FactsBuilder.facts().build());
     assertThat(next()).isEqualTo(new ControllerInput.Connection(new NodeId("b"), true, false));
     assertThat(next()).isInstanceOf(ControllerInput.Reported.class);
 
     CallingAgent second = agent("b", 2);
-    second.report(AgentMemory.NEWBORN, FactsBuilder.facts(new ObservedServer.Absent()).build());
+    second.report(AgentMemory.UNENROLLED, FactsBuilder.facts(new ObservedServer.Absent()).build());
     assertThat(second.refusal().reason()).isEqualTo(Refusal.Reason.NODE_CLAIMED_TWICE);
     assertThat(second.refusal().message()).contains("node b", "agent.node");
 
-    first.report(BORN, FactsBuilder.facts().life(7).build());
+    first.report(ENROLLED, FactsBuilder.facts().incarnation(7).build());
     assertThat(next())
         .as("nothing else came of the second")
         .isInstanceOfSatisfying(
@@ -171,14 +171,14 @@ final class AgentStreamsTest {
 
   @Test
   void ofTwoAgentsThatRememberNeitherIsBelieved() throws InterruptedException {
-    agent("b", 1).report(BORN, FactsBuilder.facts().build());
+    agent("b", 1).report(ENROLLED, FactsBuilder.facts().build());
     assertThat(next()).isEqualTo(new ControllerInput.Connection(new NodeId("b"), true, false));
     assertThat(next()).isInstanceOf(ControllerInput.Reported.class);
     CallingAgent second = agent("b", 2);
-    second.report(BORN, FactsBuilder.facts().build());
+    second.report(ENROLLED, FactsBuilder.facts().build());
     assertThat(next()).isEqualTo(new ControllerInput.Connection(new NodeId("b"), true, true));
     assertThat(next()).isInstanceOf(ControllerInput.Reported.class);
-    second.report(BORN, FactsBuilder.facts().life(7).build());
+    second.report(ENROLLED, FactsBuilder.facts().incarnation(7).build());
     assertThat(next())
         .as("a control loop that has just started may have missed it")
         .isEqualTo(new ControllerInput.Connection(new NodeId("b"), true, true));
@@ -187,10 +187,11 @@ final class AgentStreamsTest {
   @Test
   void anAgentThatRemembersTakesThePlaceOfOneThatDoesNot() throws InterruptedException {
     CallingAgent impostor = agent("b", 1);
-    impostor.report(AgentMemory.NEWBORN, FactsBuilder.facts(new ObservedServer.Absent()).build());
+    impostor.report(
+        AgentMemory.UNENROLLED, FactsBuilder.facts(new ObservedServer.Absent()).build());
     assertThat(next()).isEqualTo(new ControllerInput.Connection(new NodeId("b"), true, false));
     assertThat(next()).isInstanceOf(ControllerInput.Reported.class);
-    agent("b", 2).report(BORN, FactsBuilder.facts().build());
+    agent("b", 2).report(ENROLLED, FactsBuilder.facts().build());
     assertThat(impostor.refusal().reason()).isEqualTo(Refusal.Reason.NODE_CLAIMED_TWICE);
     assertThat(next()).isEqualTo(new ControllerInput.Connection(new NodeId("b"), true, false));
   }
@@ -199,7 +200,7 @@ final class AgentStreamsTest {
   void dataOfAnotherClusterIsRefusedWithBothIdentifiers() {
     CallingAgent agent = agent("d", 1);
     agent.report(
-        AgentMemory.NEWBORN,
+        AgentMemory.UNENROLLED,
         FactsBuilder.facts(new ObservedServer.Down(false)).systemId(5).build());
     assertThat(agent.refusal().reason()).isEqualTo(Refusal.Reason.FOREIGN_DATA);
     assertThat(agent.refusal().message())
@@ -210,7 +211,7 @@ final class AgentStreamsTest {
   @Test
   void anUnknownClusterIsRefusedWithTheCommandThatMakesIt() {
     CallingAgent agent = new CallingAgent(server.port(), new ClusterId("nope"), "b", 1);
-    agent.report(AgentMemory.NEWBORN, FactsBuilder.facts(new ObservedServer.Absent()).build());
+    agent.report(AgentMemory.UNENROLLED, FactsBuilder.facts(new ObservedServer.Absent()).build());
     assertThat(agent.refusal().reason()).isEqualTo(Refusal.Reason.UNKNOWN_CLUSTER);
     assertThat(agent.refusal().message()).contains("primacy cluster create nope");
   }
@@ -238,7 +239,7 @@ final class AgentStreamsTest {
   @Test
   void ordersToAnAgentThatHasHungUpAreDropped() throws InterruptedException {
     CallingAgent agent = agent("b", 1);
-    agent.report(BORN, FactsBuilder.facts().build());
+    agent.report(ENROLLED, FactsBuilder.facts().build());
     assertThat(next()).isEqualTo(new ControllerInput.Connection(new NodeId("b"), true, false));
     assertThat(next()).isInstanceOf(ControllerInput.Reported.class);
     agent.hangUp();

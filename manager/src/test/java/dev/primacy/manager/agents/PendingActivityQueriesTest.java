@@ -30,7 +30,7 @@ final class PendingActivityQueriesTest {
   }
 
   @Test
-  void eachAnswerStandsInItsPlace() {
+  void answersAreInTheOrderOfTheNodes() {
     inspections =
         new PendingActivityQueries((node, question) ->
             answer(
@@ -58,11 +58,11 @@ final class PendingActivityQueriesTest {
             (node, question) -> answer(node.node(), question, Optional.empty()));
     long began = System.nanoTime();
     assertThat(inspections.of(ORDERS, List.of(A))).containsExactly(Optional.empty());
-    assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(QuestionsToAgents.PATIENCE);
+    assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(QuestionsToAgents.TIMEOUT);
   }
 
   @Test
-  void whoeverSaysNothingIsGivenUp() {
+  void aSilentNodeTimesOut() {
     assertThat(inspections.of(ORDERS, List.of(A, B)))
         .containsExactly(Optional.empty(), Optional.empty());
   }

@@ -1,17 +1,17 @@
 package dev.primacy.manager.agents;
 
-import dev.primacy.manager.rpc.LoopbackServer;
-import dev.primacy.manager.control.ControlLoop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.PoolerServiceGrpc;
 import dev.primacy.consensus.LogStatus;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.control.ControllerInput;
-import dev.primacy.core.view.PoolerPause;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.view.PoolerPause;
+import dev.primacy.manager.control.ControlLoop;
+import dev.primacy.manager.rpc.LoopbackServer;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;

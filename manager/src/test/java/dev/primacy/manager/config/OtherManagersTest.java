@@ -51,9 +51,9 @@ final class OtherManagersTest {
   void aManagerWithAnOldConfigurationLearnsTheOthersFromOneThatAnswers() {
     PingResponse answer =
         PingResponse.newBuilder()
-            .addAddresses(told("m1", "new1:1"))
-            .addAddresses(told("m2", "new2:1"))
-            .addAddresses(told("m4", "new4:1"))
+            .addAddresses(managerAddress("m1", "new1:1"))
+            .addAddresses(managerAddress("m2", "new2:1"))
+            .addAddresses(managerAddress("m4", "new4:1"))
             .build();
     OtherManagers learned = configured.learning(M1, List.of(answer));
     assertThat(learned.addresses()).containsOnlyKeys(M2, M3, M4);
@@ -67,7 +67,7 @@ final class OtherManagersTest {
     return List.of(new Address(host, 1));
   }
 
-  private static ManagerAddress told(String manager, String address) {
+  private static ManagerAddress managerAddress(String manager, String address) {
     return ManagerAddress.newBuilder().setManager(manager).setAddress(address).build();
   }
 

@@ -3,11 +3,11 @@ package dev.primacy.manager.control;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.control.ControllerInput;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import java.util.ArrayList;
@@ -27,13 +27,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class ControlLoopTest {
 
-  private final BlockingQueue<Verdict> turns = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Verdict> iterations = new LinkedBlockingQueue<>();
   private final ControlLoop loop =
       new ControlLoop(
           () -> 3,
           new TreeMap<>(),
           (_, _) -> {},
-          snapshot -> turns.add(snapshot.view().judgement().verdict()),
+          snapshot -> iterations.add(snapshot.view().judgement().verdict()),
           _ -> {},
           _ -> {},
           () -> {});
@@ -43,7 +43,7 @@ final class ControlLoopTest {
     ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
     ClusterState state = cluster.state();
     loop.applied(FakeLog.only(state), 1, 1);
-    ControllerInput report = new ControllerInput.Reported(cluster.sights().report("a"));
+    ControllerInput report = new ControllerInput.Reported(cluster.observationsByNode().report("a"));
     ClusterId other = new ClusterId("other");
     for (int i = 0; i < 200_000; i++) {
       loop.post(other, report);
@@ -51,7 +51,7 @@ final class ControlLoopTest {
     loop.post(state.id(), new ControllerInput.LeadershipGained(1));
     Thread thread = Thread.ofPlatform().start(loop);
     try {
-      assertThat(turns.poll(30, TimeUnit.SECONDS)).isNotNull();
+      assertThat(iterations.poll(30, TimeUnit.SECONDS)).isNotNull();
     } finally {
       loop.stop();
       thread.join();
@@ -97,13 +97,14 @@ final class ControlLoopTest {
     ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
     ClusterState state = cluster.state();
     loop.applied(FakeLog.only(state), 1, 1);
-    loop.post(state.id(), new ControllerInput.Reported(cluster.sights().report("a")));
+    loop.post(state.id(), new ControllerInput.Reported(cluster.observationsByNode().report("a")));
 
     Thread thread = Thread.ofPlatform().start(loop);
     List<Verdict> seen = new ArrayList<>();
     try {
       while (seen.size() < 3) {
-        seen.add(Objects.requireNonNull(turns.poll(10, TimeUnit.SECONDS), "no turn after " + seen));
+        seen.add(
+            Objects.requireNonNull(iterations.poll(10, TimeUnit.SECONDS), "no turn after " + seen));
       }
     } finally {
       loop.stop();
@@ -118,7 +119,7 @@ final class ControlLoopTest {
   void keepsNothingOfADeletedCluster(boolean isCreatedAgain) throws Exception {
     ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
     ClusterState state = cluster.state();
-    AgentReport report = cluster.sights().report("a");
+    AgentReport report = cluster.observationsByNode().report("a");
     var mark = new NodeHighWaterMark(report.memory().accepted(), 1, 0, 0, Optional.empty());
     CompletableFuture<ClusterId> removed = new CompletableFuture<>();
     ControlLoop restarted =

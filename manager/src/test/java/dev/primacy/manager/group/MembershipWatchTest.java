@@ -1,10 +1,5 @@
 package dev.primacy.manager.group;
 
-import dev.primacy.manager.rpc.LoopbackServer;
-import dev.primacy.manager.control.FakeLog;
-import dev.primacy.manager.peers.JoinedGroup;
-import dev.primacy.manager.config.ManagerSettings;
-import dev.primacy.manager.peers.PeerManagers;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.ManagerServiceGrpc;
@@ -13,6 +8,11 @@ import dev.primacy.api.v1.ShareProbesResponse;
 import dev.primacy.consensus.Member;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.control.FakeLog;
+import dev.primacy.manager.peers.JoinedGroup;
+import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.manager.rpc.LoopbackServer;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;

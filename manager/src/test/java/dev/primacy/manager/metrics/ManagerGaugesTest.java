@@ -7,17 +7,17 @@ import dev.primacy.api.v1.LagTimes;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.LogStatus.Role;
-import dev.primacy.core.id.ClusterId;
-import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.id.ManagerId;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.evidence.Verdict;
-import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.ViewBuilder;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.view.NoActionReason;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
@@ -60,7 +60,7 @@ final class ManagerGaugesTest {
   }
 
   @Test
-  void everyManagerTellsWhomItHears() {
+  void everyManagerReportsWhichAgentsItHears() {
     cluster.silent("b", 2_500);
     Page page = page(Role.FOLLOWER);
     assertThat(page.value("primacy_node_heard", of("a"))).isEqualTo(1);
@@ -138,7 +138,7 @@ final class ManagerGaugesTest {
   }
 
   @Test
-  void lagIsToldOfWhomThePrimaryServes() {
+  void lagIsReportedForStreamingStandbys() {
     String b = cluster.grant("b").applicationName();
     String c = cluster.grant("c").applicationName();
     cluster.primary(p -> p.at("1:300").walsender(b, 180).noWalsender(c));
@@ -168,7 +168,7 @@ final class ManagerGaugesTest {
   }
 
   @Test
-  void whatTheLeaderWaitsForIsToldByName() {
+  void whatTheLeaderWaitsForIsReportedByName() {
     Snapshot waiting =
         new Snapshot(cluster.view(), Optional.of(NoActionReason.NOBODY_COULD_REPLACE_IT));
     assertThat(page(Role.LEADER, waiting).of("primacy_cluster_waiting"))

@@ -3,12 +3,12 @@ package dev.primacy.manager.metrics;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.operation.PhaseTime;
-import dev.primacy.core.operation.PhaseTime.Phase;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.operation.PhaseTime;
+import dev.primacy.core.operation.PhaseTime.Phase;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
 import java.util.List;
@@ -34,17 +34,17 @@ final class OperationCountsTest {
   @Test
   void aFailoverIsCountedOnceByVerdictFenceAndOutcome() {
     failover();
-    look();
+    update();
     assertThat(operations("agent_confirmed", "confirmed")).isEqualTo(1);
     cluster.admit("c");
-    look();
+    update();
     assertThat(operations("agent_confirmed", "confirmed")).isEqualTo(1);
   }
 
   @Test
   void eachPhaseTookWhatLiesBetweenTheMarks() {
     failover();
-    look();
+    update();
     assertThat(sum("primacy_operation_seconds_sum", "manager=\"m1\",verdict=\"crashed\""))
         .isEqualTo(0.34);
     assertThat(phase("begun")).isEqualTo(0.02);
@@ -55,39 +55,39 @@ final class OperationCountsTest {
 
   @Test
   void whereTheOldPrimaryStayedItsFenceSaysSo() {
-    cluster.begin().choose(Reign.Origin.REINSTATED, "a", "1:100", "b c", 1).confirm("1");
-    look();
+    cluster.begin().choose(PrimaryEpoch.Origin.REINSTATED, "a", "1:100", "b c", 1).confirm("1");
+    update();
     assertThat(operations("self_chosen", "confirmed")).isEqualTo(1);
   }
 
   @Test
   void oneThatANewerEpochTookOverIsSuperseded() {
-    look();
+    update();
     cluster.begin();
-    look();
+    update();
     assertThat(page().of("primacy_operations_total")).isEmpty();
     cluster.begin();
-    look();
+    update();
     assertThat(operations("none", "superseded")).isEqualTo(1);
   }
 
   @Test
   void whatEndedBeforeThisProcessBeganIsNotCountedAgain() {
     failover();
-    new OperationCounts(metrics, 1).look(cluster.state()); // the builder's clock stands at 0
+    new OperationCounts(metrics, 1).update(cluster.state()); // the builder's clock stands at 0
     assertThat(page().of("primacy_operations_total")).isEmpty();
   }
 
   private void failover() {
-    look();
+    update();
     cluster.begin().choosePromotion("b", "1:100", "c", 1);
-    look();
+    update();
     cluster.apply(
         new ReplicatedCommand.Confirm(cluster.state().epoch(), Texts.lineage("1:100 2"), MARKS));
   }
 
-  private void look() {
-    counts.look(cluster.state());
+  private void update() {
+    counts.update(cluster.state());
   }
 
   private Page page() {

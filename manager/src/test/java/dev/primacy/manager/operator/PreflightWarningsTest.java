@@ -132,7 +132,7 @@ final class PreflightWarningsTest {
   }
 
   @Test
-  void whoeverDoesNotAnswerIsNamedAndTheOtherOneIsToldOf() {
+  void aSilentNodeIsNamedAndTheOtherIsStillReported() {
     Optional<ServerActivity> found = Optional.of(burdened(0, Duration.ZERO, 0, 1));
     assertThat(
             PreflightWarnings.ofSwitchover(

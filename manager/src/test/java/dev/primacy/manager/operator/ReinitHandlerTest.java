@@ -1,6 +1,5 @@
 package dev.primacy.manager.operator;
 
-import dev.primacy.manager.control.FakeLog;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,9 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.manager.control.FakeLog;
 import org.junit.jupiter.api.Test;
 
 /** Tests when a standby may be cloned by an operator's order. */
@@ -19,41 +19,41 @@ final class ReinitHandlerTest {
   private final ClusterBuilder cluster =
       aCluster().withPrimary("a").withStandby("b").withStandby("c");
 
-  private ReinitNodeResponse order(String node) {
+  private ReinitNodeResponse request(String node) {
     return new ReinitHandler(FakeLog.applyingTo(cluster))
         .handle(ReinitNodeRequest.newBuilder().setCluster("orders").setNode(node).build());
   }
 
   @Test
-  void aStandbyIsClonedOnceHoweverOftenItIsOrdered() {
-    assertThat(order("c").getUnderWay()).isFalse();
+  void aStandbyIsClonedOnceHoweverOftenItIsRequested() {
+    assertThat(request("c").getUnderWay()).isFalse();
     assertThat(cluster.state().nodes().find(new NodeId("c")).flatMap(Node::rebuild))
         .map(Node.Rebuild::reason)
         .contains(RebuildReason.ORDERED);
-    assertThat(order("c").getUnderWay()).isTrue();
+    assertThat(request("c").getUnderWay()).isTrue();
   }
 
   @Test
   void thePrimaryIsNot() {
-    assertThatThrownBy(() -> order("a")).hasMessageContaining("a is the primary");
+    assertThatThrownBy(() -> request("a")).hasMessageContaining("a is the primary");
   }
 
   @Test
   void noStandbyIsWhileTheOtherOneIsAway() {
     cluster.primary(p -> p.noWalsender("b_2"));
-    assertThatThrownBy(() -> order("c")).hasMessageContaining("too few standbys");
+    assertThatThrownBy(() -> request("c")).hasMessageContaining("too few standbys");
   }
 
   @Test
   void notBothStandbysAtATime() {
-    order("c");
+    request("c");
     cluster.pendingRule(1, "b").activate();
-    assertThatThrownBy(() -> order("b")).hasMessageContaining("too few standbys");
+    assertThatThrownBy(() -> request("b")).hasMessageContaining("too few standbys");
   }
 
   @Test
   void nothingIsClonedWithoutAPrimary() {
     cluster.silent("a", 60_000);
-    assertThatThrownBy(() -> order("c")).hasMessageContaining("no primary runs");
+    assertThatThrownBy(() -> request("c")).hasMessageContaining("no primary runs");
   }
 }

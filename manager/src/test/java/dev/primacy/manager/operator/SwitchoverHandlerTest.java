@@ -1,6 +1,5 @@
 package dev.primacy.manager.operator;
 
-import dev.primacy.manager.control.FakeLog;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,9 +9,10 @@ import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.ProbeResult.Answer;
+import dev.primacy.manager.control.FakeLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +44,7 @@ final class SwitchoverHandlerTest {
               cluster.given(v -> v.asked(node.name(), standby.name(), connection)),
           _ -> List.of());
 
-  private SwitchoverResponse order(boolean dryRun) {
+  private SwitchoverResponse request(boolean dryRun) {
     return desk.handle(
         SwitchoverRequest.newBuilder()
             .setCluster("orders")
@@ -56,7 +56,7 @@ final class SwitchoverHandlerTest {
 
   @Test
   void aDryRunTellsWhatTheMoveCosts() {
-    SwitchoverResponse answer = order(true);
+    SwitchoverResponse answer = request(true);
     assertThat(answer.getWarningsList())
         .extracting(PreflightWarning::getKind)
         .containsExactly(PreflightWarningKind.PREFLIGHT_WARNING_KIND_BACKUP_RUNNING);
@@ -65,15 +65,15 @@ final class SwitchoverHandlerTest {
   }
 
   @Test
-  void aWarningStandsInNobodysWayAndAnOrderWaitsForNoAnswer() {
-    assertThat(order(false).getOperation()).isPositive();
+  void aWarningBlocksNothingAndARequestWaitsForNoAnswer() {
+    assertThat(request(false).getOperation()).isPositive();
     assertThat(asked).isEmpty();
   }
 
   @Test
   void aTargetToWhichOthersCannotConnectIsRefused() {
     connection = Answer.TIMED_OUT;
-    SwitchoverResponse answer = order(false);
+    SwitchoverResponse answer = request(false);
     assertThat(answer.getOperation()).isZero();
     assertThat(answer.getFindingsList())
         .filteredOn(finding -> !finding.getPassed())
@@ -85,9 +85,9 @@ final class SwitchoverHandlerTest {
   }
 
   @Test
-  void whoeverDoesNotAnswerIsAWarning() {
+  void aSilentNodeCausesAWarning() {
     found = List.of(Optional.empty(), Optional.empty());
-    assertThat(order(true).getWarningsList())
+    assertThat(request(true).getWarningsList())
         .extracting(PreflightWarning::getKind)
         .containsExactly(
             PreflightWarningKind.PREFLIGHT_WARNING_KIND_NOT_INSPECTED,

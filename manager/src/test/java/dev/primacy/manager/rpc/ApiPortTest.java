@@ -102,7 +102,7 @@ final class ApiPortTest {
   @Test
   void oneConnectionTooManyIsClosed() throws IOException {
     start(port.handshakeTimeout(1, TimeUnit.HOURS));
-    Socket last = connectSilently(ConnectionLimit.FROM_ONE_ADDRESS + 1).getLast();
+    Socket last = connectSilently(ConnectionLimit.MAX_PER_ADDRESS + 1).getLast();
     last.setSoTimeout((int) SOON.toMillis());
     assertThat(last.getInputStream().read()).isEqualTo(-1);
   }
@@ -134,7 +134,7 @@ final class ApiPortTest {
     await().atMost(SOON).until(() -> blocked.size() == ApiPort.THREADS);
 
     CompletableFuture<Void> sender = CompletableFuture.runAsync(ApiPort::awaitNetworkThreads);
-    List<Socket> crowd = connectSilently(ConnectionLimit.FROM_ONE_ADDRESS);
+    List<Socket> crowd = connectSilently(ConnectionLimit.MAX_PER_ADDRESS);
     CompletableFuture<String> last = ping(1, Duration.ZERO);
     for (Socket caller : crowd) {
       caller.close();

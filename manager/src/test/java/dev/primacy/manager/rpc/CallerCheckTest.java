@@ -1,6 +1,5 @@
 package dev.primacy.manager.rpc;
 
-import dev.primacy.manager.group.HandoverHandler;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -17,6 +16,7 @@ import dev.primacy.api.v1.RecoveryServiceGrpc;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.api.v1.TopologyServiceGrpc;
+import dev.primacy.manager.group.HandoverHandler;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TestCa;
@@ -176,7 +176,7 @@ class CallerCheckTest {
   }
 
   @Test
-  void anOrderArrivesWithTheNameInTheCertificateAndWithoutControlCharacters() {
+  void aRequestArrivesWithTheNameInTheCertificateAndWithoutControlCharacters() {
     var _ =
         OperatorServiceGrpc.newBlockingStub(CHANNELS.get(CertificateRole.OPERATOR))
             .switchover(

@@ -1,11 +1,5 @@
 package dev.primacy.manager.rpc;
 
-import dev.primacy.manager.control.FakeLog;
-import dev.primacy.manager.group.PeerService;
-import dev.primacy.manager.control.ReplicatedClusters;
-import dev.primacy.manager.peers.JoinedGroup;
-import dev.primacy.manager.config.ManagerSettings;
-import dev.primacy.manager.peers.PeerManagers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -13,13 +7,19 @@ import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.Refusal.Reason;
 import dev.primacy.api.v1.OperatorServiceGrpc;
-import dev.primacy.api.v1.OrderRecord;
+import dev.primacy.api.v1.RequestRecord;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.Member;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.control.FakeLog;
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.group.PeerService;
+import dev.primacy.manager.peers.JoinedGroup;
+import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TestCa;
@@ -60,7 +60,7 @@ final class RequestRouterTest {
 
   @TempDir static Path directory;
 
-  private final BlockingQueue<OrderRecord> audit = new LinkedBlockingQueue<>();
+  private final BlockingQueue<RequestRecord> audit = new LinkedBlockingQueue<>();
   private final AtomicInteger runs = new AtomicInteger();
   private final List<Runnable> cleanUps = new ArrayList<>();
   private volatile LogStatus leadersView = status(LogStatus.Role.LEADER, LEADER);
@@ -103,10 +103,10 @@ final class RequestRouterTest {
 
     assertThat(audited())
         .extracting(
-            OrderRecord::getBy,
-            OrderRecord::getCluster,
-            OrderRecord::getOrder,
-            OrderRecord::getAnswer)
+            RequestRecord::getBy,
+            RequestRecord::getCluster,
+            RequestRecord::getRequest,
+            RequestRecord::getAnswer)
         .containsExactly(
             "operator ada at 127.0.0.1", "orders", "Switchover to=b", "begun as operation 7");
     assertThat(audit).isEmpty();
@@ -157,7 +157,7 @@ final class RequestRouterTest {
     assertThat(audited().getAnswer()).startsWith(inAudit);
   }
 
-  private OrderRecord audited() throws InterruptedException {
+  private RequestRecord audited() throws InterruptedException {
     return Objects.requireNonNull(audit.poll(1, TimeUnit.MINUTES));
   }
 

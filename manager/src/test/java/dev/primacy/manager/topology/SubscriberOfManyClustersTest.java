@@ -1,8 +1,5 @@
 package dev.primacy.manager.topology;
 
-import dev.primacy.manager.rpc.ApiPort;
-import dev.primacy.manager.GrpcMessageCounter;
-import dev.primacy.manager.WatchingClient;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -13,12 +10,15 @@ import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
 import dev.primacy.consensus.LogStatus;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.ClusterTopology.Member;
+import dev.primacy.core.control.TopologyBuilder;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.control.TopologyBuilder;
+import dev.primacy.manager.GrpcMessageCounter;
+import dev.primacy.manager.WatchingClient;
+import dev.primacy.manager.rpc.ApiPort;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -51,7 +51,7 @@ final class SubscriberOfManyClustersTest {
   private final GrpcMessageCounter sentByGrpc = new GrpcMessageCounter();
   private final TopologyPublisher publisher =
       new TopologyPublisher(
-          new ManagerId("m1"), this::log, TopologyPublisher.MOST_SUBSCRIBERS, this::awaitNetwork);
+          new ManagerId("m1"), this::log, TopologyPublisher.MAX_SUBSCRIBERS, this::awaitNetwork);
   private volatile Runnable network = ApiPort::awaitNetworkThreads;
   private volatile Runnable whileSubscribing = () -> {};
   private Server server;
@@ -105,7 +105,7 @@ final class SubscriberOfManyClustersTest {
     AtomicInteger queued = new AtomicInteger();
     duringTheFirstUpdate(() -> queued.set(sentByGrpc.count()));
     var _ = untilHeartbeat(watch());
-    assertThat(queued).hasValue(TopologySender.MOST_QUEUED_MESSAGES);
+    assertThat(queued).hasValue(TopologySender.MAX_QUEUED_MESSAGES);
   }
 
   @Test

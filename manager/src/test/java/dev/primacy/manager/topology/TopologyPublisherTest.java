@@ -1,8 +1,5 @@
 package dev.primacy.manager.topology;
 
-import dev.primacy.manager.rpc.LoopbackServer;
-import dev.primacy.manager.control.ControlLoop;
-import dev.primacy.manager.WatchingClient;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,9 +9,12 @@ import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
 import dev.primacy.consensus.LogStatus;
-import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.manager.WatchingClient;
+import dev.primacy.manager.control.ControlLoop;
+import dev.primacy.manager.rpc.LoopbackServer;
 import io.grpc.BindableService;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
@@ -43,14 +43,14 @@ final class TopologyPublisherTest {
   private static final Logger GRPC = Logger.getLogger("io.grpc");
   private static final Duration SOON = Duration.ofSeconds(20);
   private static final int CHANGES = 40;
-  private static final int MOST_SUBSCRIBERS = 3;
+  private static final int MAX_SUBSCRIBERS = 3;
   // So large that a client's flow-control window holds only a few of them.
   private static final String LARGE = "x".repeat(WatchingClient.WINDOW / 2);
 
   private final ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
   private final TopologyPublisher publisher =
       new TopologyPublisher(
-          new ManagerId("m1"), TopologyPublisherTest::log, MOST_SUBSCRIBERS, () -> {});
+          new ManagerId("m1"), TopologyPublisherTest::log, MAX_SUBSCRIBERS, () -> {});
   private LoopbackServer server;
   private ManagedChannel channel;
 
@@ -74,7 +74,7 @@ final class TopologyPublisherTest {
   }
 
   @Test
-  void aSubscriberIsToldOfEachChange() throws Exception {
+  void aSubscriberReceivesEachChange() throws Exception {
     try (WatchingClient client = new WatchingClient(server.port(), Integer.MAX_VALUE)) {
       client.awaitAddress("b.example:5432");
       change("elsewhere:1");
@@ -116,7 +116,7 @@ final class TopologyPublisherTest {
 
   @Test
   void oneSubscriberTooManyIsSentToAnotherManagerUntilOneHasLeft() throws Exception {
-    subscribe(MOST_SUBSCRIBERS - 1);
+    subscribe(MAX_SUBSCRIBERS - 1);
     try (WatchingClient last = new WatchingClient(server.port(), Integer.MAX_VALUE)) {
       last.awaitAddress("b.example:5432");
       assertThatThrownBy(() -> subscribe(1))

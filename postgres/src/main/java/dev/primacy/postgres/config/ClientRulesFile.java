@@ -1,11 +1,11 @@
 package dev.primacy.postgres.config;
 
-import dev.primacy.postgres.session.SuperuserSession;
-import dev.primacy.postgres.datadir.LocalServerSettings;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREADABLE_RULE;
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;

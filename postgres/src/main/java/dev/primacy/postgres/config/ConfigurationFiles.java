@@ -1,11 +1,11 @@
 package dev.primacy.postgres.config;
 
-import dev.primacy.postgres.datadir.AutoConf;
-import dev.primacy.postgres.datadir.LocalServerSettings;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_PREVENTS_START;
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;

@@ -1,8 +1,8 @@
 package dev.primacy.postgres.config;
 
+import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 package dev.primacy.postgres.config;
 
-import dev.primacy.postgres.datadir.ReplacementPaths;
-import dev.primacy.postgres.datadir.DataDirectory;
-import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.TextWithAnyBytes;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.ReplacementPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

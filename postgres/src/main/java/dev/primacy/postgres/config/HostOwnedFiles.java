@@ -1,12 +1,11 @@
 package dev.primacy.postgres.config;
 
-import dev.primacy.postgres.session.OwnDatabase;
-import dev.primacy.postgres.datadir.AutoConf;
-import dev.primacy.postgres.EpochMarkerTable;
-import dev.primacy.postgres.datadir.LocalServerSettings;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.session.OwnDatabase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -113,7 +112,7 @@ public final class HostOwnedFiles {
     return DurableFiles.ensure(
         config.passFile(),
         "*:*:*:%s:%s\n"
-            .formatted(passWord(login.user()), passWord(password(login.passwordFile()))));
+            .formatted(escapeField(login.user()), escapeField(password(login.passwordFile()))));
   }
 
   public static String password(Path file) throws IOException {
@@ -124,7 +123,7 @@ public final class HostOwnedFiles {
     return DurableFiles.read(file).orElseThrow(() -> new NoSuchFileException(file.toString()));
   }
 
-  private static String passWord(String text) {
+  private static String escapeField(String text) {
     return text.replace("\\", "\\\\").replace(":", "\\:");
   }
 

@@ -25,7 +25,7 @@ public final class ParameterCheck {
   /** What PostgreSQL says about one parameter, and its hint; empty if it gives none. */
   public record Refusal(String parameter, String reason, String hint) {}
 
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final Pattern COMPLAINT =
       Pattern.compile(".*?LOG: +(.*parameter (?:name )?\"([^\"]+)\".*)");
   private static final Pattern PLACE = Pattern.compile(" in file \".*\" line \\d+");
@@ -62,7 +62,7 @@ public final class ParameterCheck {
         new ProgramRunner(List.of(binDir.resolve("postgres").toString(), "--describe-config"))
             .inEnglish()
             .onLine(line -> names.add(line.split("\t", 2)[0]))
-            .run(Deadline.in(PATIENCE));
+            .run(Deadline.in(TIMEOUT));
     return List.copyOf(names);
   }
 
@@ -76,7 +76,7 @@ public final class ParameterCheck {
           new ProgramRunner(List.of(program.toString(), "-C", "port", "-D", directory.toString()))
               .inEnglish()
               .onLine(line -> take(line, parameters))
-              .run(Deadline.in(PATIENCE));
+              .run(Deadline.in(TIMEOUT));
     } finally {
       DurableFiles.deleteTree(directory);
     }

@@ -1,6 +1,5 @@
 package dev.primacy.postgres.config;
 
-import dev.primacy.postgres.session.SuperuserSession;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_OVERRIDDEN;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_RAISED_TO_START;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING;
@@ -8,6 +7,7 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREADABL
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.postgres.session.SuperuserSession;
 import java.nio.file.Path;
 import java.sql.ResultSet;
 import java.sql.SQLException;

@@ -1,8 +1,8 @@
 package dev.primacy.postgres.config;
 
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.os.Deadline;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package dev.primacy.postgres.datadir;
 
-import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.wal.HistoryFiles;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

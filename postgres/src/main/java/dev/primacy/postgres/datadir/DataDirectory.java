@@ -1,10 +1,10 @@
 package dev.primacy.postgres.datadir;
 
-import dev.primacy.postgres.wal.Segments;
-import dev.primacy.postgres.wal.HistoryFiles;
-import dev.primacy.postgres.process.Libc;
 import dev.primacy.core.wal.Position;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.process.Libc;
+import dev.primacy.postgres.wal.HistoryFiles;
+import dev.primacy.postgres.wal.Segments;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -19,8 +19,8 @@ public record DataDirectory(Path path) {
 
   private static final String TOKEN = "primacy.token";
   private static final String STANDBY_SIGNAL = "standby.signal";
-  private static final String FOUNDING = "primacy.founding";
-  private static final String RULED = "primacy.ruled";
+  private static final String BOOTSTRAP_MARKER = "primacy.founding";
+  private static final String RULE_MARKER = "primacy.ruled";
 
   /** The kind of content at the path of the data directory. */
   public sealed interface Contents {
@@ -150,26 +150,26 @@ public record DataDirectory(Path path) {
 
   /** Returns whether the bootstrap of a new cluster began here and did not finish. */
   public boolean isBeingBootstrapped() {
-    return Files.exists(path.resolve(FOUNDING));
+    return Files.exists(path.resolve(BOOTSTRAP_MARKER));
   }
 
   public void beginBootstrap() throws IOException {
-    DurableFiles.ensure(path.resolve(FOUNDING), "");
+    DurableFiles.ensure(path.resolve(BOOTSTRAP_MARKER), "");
   }
 
   public void endBootstrap() throws IOException {
-    DurableFiles.delete(path.resolve(FOUNDING));
+    DurableFiles.delete(path.resolve(BOOTSTRAP_MARKER));
   }
 
   /**
    * Notes that a durability rule is about to be loaded. From now on, commits may be acknowledged.
    */
   public void noteRule() throws IOException {
-    DurableFiles.ensure(path.resolve(RULED), "");
+    DurableFiles.ensure(path.resolve(RULE_MARKER), "");
   }
 
   public boolean hadDurabilityRule() {
-    return Files.exists(path.resolve(RULED));
+    return Files.exists(path.resolve(RULE_MARKER));
   }
 
   public AutoConf autoConf() throws IOException {

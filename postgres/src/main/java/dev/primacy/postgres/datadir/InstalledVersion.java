@@ -1,24 +1,25 @@
 package dev.primacy.postgres.datadir;
 
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.ArrayList;
-import java.util.List;
-import java.time.Duration;
-import java.io.IOException;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.process.EffectOutcome;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
 /** The version of the PostgreSQL programs that run the data directory. */
 public final class InstalledVersion {
 
-private static final Duration PATIENCE = Duration.ofSeconds(10);
-private static final Pattern VERSION = Pattern.compile("postgres \\(PostgreSQL\\) (\\d+).*");
+  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Pattern VERSION = Pattern.compile("postgres \\(PostgreSQL\\) (\\d+).*");
 
-private InstalledVersion() {}
+  private InstalledVersion() {}
 
-/** Asks {@code postgres} for its major version, such as 15. */
-public static int major(LocalServerSettings config) throws IOException {
+  /** Asks {@code postgres} for its major version, such as 15. */
+  public static int major(LocalServerSettings config) throws IOException {
     List<String> lines = new ArrayList<>();
     List<String> command = List.of(config.program("postgres").toString(), "--version");
     EffectOutcome outcome =

@@ -1,12 +1,12 @@
 package dev.primacy.postgres.datadir;
 
-import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.wal.TwinTimelines;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.wal.HistoryFiles.Fork;
+import dev.primacy.postgres.wal.TwinTimelines;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

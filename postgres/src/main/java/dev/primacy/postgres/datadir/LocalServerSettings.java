@@ -1,7 +1,7 @@
 package dev.primacy.postgres.datadir;
 
-import dev.primacy.core.id.Address;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.id.Address;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -70,14 +70,14 @@ public record LocalServerSettings(
   /**
    * Time limits of operations on the server.
    *
-   * @param look one reading of the server's state
+   * @param observation one reading of the server's state
    * @param effect one attempt of an effect that has no limit of its own in this record
    * @param patience a wait for a living server that does not keep the agent from reporting
    * @param copy copying all data from another node
    * @param immediate an immediate stop, before the processes are killed one by one
    */
   public record Times(
-      Duration look,
+      Duration observation,
       Duration effect,
       Duration immediate,
       Duration patience,

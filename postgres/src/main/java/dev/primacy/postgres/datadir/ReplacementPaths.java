@@ -66,10 +66,10 @@ public record ReplacementPaths(Path dataDir) {
    * there, where no server is started from. A {@code pg_rewind} that outlives its agent also writes
    * only there.
    *
-   * @param order the number of the attempt; each attempt that touches data has a new one
+   * @param token the number of the attempt; each attempt that touches data has a new one
    */
-  public Path rewind(long order) {
-    return named(REWIND + order);
+  public Path rewind(long token) {
+    return named(REWIND + token);
   }
 
   /** Deletes the damaged data that interrupted rewinds left. No server may start on them. */

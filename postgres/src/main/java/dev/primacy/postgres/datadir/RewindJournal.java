@@ -1,12 +1,12 @@
 package dev.primacy.postgres.datadir;
 
-import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.wal.Segments;
-import dev.primacy.postgres.wal.HistoryFiles;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.TextWithAnyBytes;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.wal.HistoryFiles;
+import dev.primacy.postgres.wal.Segments;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package dev.primacy.postgres.datadir;
 
-import dev.primacy.postgres.process.RunningProcesses;
-import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.process.RunningProcesses;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -48,7 +48,7 @@ public final class StaleLockFiles {
   /** Whether PostgreSQL would neither accept nor replace the file. */
   private static boolean blocksStart(Path file) throws IOException {
     return Files.exists(file)
-        && pid(lines(file)).map(pid -> RunningProcesses.see(pid).isPresent()).orElse(true);
+        && pid(lines(file)).map(pid -> RunningProcesses.find(pid).isPresent()).orElse(true);
   }
 
   /** Whether a process of PostgreSQL works in the data directory, also one that is starting. */
@@ -68,7 +68,9 @@ public final class StaleLockFiles {
     boolean owned =
         pid(lines).isPresent()
             && lines.size() > 1
-            && Postmaster.parse(Path.of(lines.get(1)), lines).filter(Postmaster::lives).isPresent();
+            && Postmaster.parse(Path.of(lines.get(1)), lines)
+                .filter(Postmaster::isAlive)
+                .isPresent();
     if (owned) {
       return true;
     }

@@ -54,8 +54,8 @@ public record Postmaster(
    * Returns whether this postmaster is still running. The process ID may have been reused, so the
    * working directory is checked too: it is the data directory only for this server's processes.
    */
-  public boolean lives() {
-    return RunningProcesses.see(pid)
+  public boolean isAlive() {
+    return RunningProcesses.find(pid)
         .filter(p -> !p.isZombie() && p.name().startsWith("post"))
         .flatMap(p -> RunningProcesses.workingDirectory(pid))
         .filter(this::isDataDirectory)
@@ -84,10 +84,10 @@ public record Postmaster(
   }
 
   public boolean signal(int signal) {
-    return lives() && Libc.kill(pid, signal);
+    return isAlive() && Libc.kill(pid, signal);
   }
 
-  public List<RunningProcesses.Seen> children() throws IOException {
+  public List<RunningProcesses.ProcessInfo> children() throws IOException {
     return RunningProcesses.childrenOf(pid);
   }
 
@@ -127,7 +127,7 @@ public record Postmaster(
   public List<Integer> receivers() throws IOException {
     return children().stream()
         .filter(p -> !p.isZombie())
-        .map(RunningProcesses.Seen::pid)
+        .map(RunningProcesses.ProcessInfo::pid)
         .filter(child -> RunningProcesses.title(child).contains("walreceiver"))
         .toList();
   }

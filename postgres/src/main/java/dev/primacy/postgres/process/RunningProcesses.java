@@ -20,7 +20,7 @@ public final class RunningProcesses {
    * @param startTicks start time in clock ticks since boot; together with the process ID it is
    *     unique
    */
-  public record Seen(int pid, String name, char state, int parent, long startTicks) {
+  public record ProcessInfo(int pid, String name, char state, int parent, long startTicks) {
 
     /**
      * Returns whether the process has ended, but its parent has not yet collected its exit status.
@@ -30,11 +30,11 @@ public final class RunningProcesses {
     }
 
     /** Parses {@code /proc/PID/stat}. The name may contain spaces and parentheses. */
-    static Seen parse(String line) {
+    static ProcessInfo parse(String line) {
       int open = line.indexOf('(');
       int close = line.lastIndexOf(')');
       String[] rest = line.substring(close + 2).split(" ", -1);
-      return new Seen(
+      return new ProcessInfo(
           Integer.parseInt(line.substring(0, open - 1)),
           line.substring(open + 1, close),
           rest[0].charAt(0),
@@ -65,21 +65,21 @@ public final class RunningProcesses {
         : 0;
   }
 
-  public static Optional<Seen> see(int pid) {
-    return text(pid, "stat").map(Seen::parse);
+  public static Optional<ProcessInfo> find(int pid) {
+    return text(pid, "stat").map(ProcessInfo::parse);
   }
 
-  static List<Seen> childrenOf(int parent) throws IOException {
+  static List<ProcessInfo> childrenOf(int parent) throws IOException {
     return all().stream().filter(p -> p.parent() == parent).toList();
   }
 
-  public static List<Seen> all() throws IOException {
-    List<Seen> seen = new ArrayList<>();
+  public static List<ProcessInfo> all() throws IOException {
+    List<ProcessInfo> seen = new ArrayList<>();
     try (DirectoryStream<Path> entries =
         Files.newDirectoryStream(
             PROC, p -> Character.isDigit(p.getFileName().toString().charAt(0)))) {
       for (Path entry : entries) {
-        see(Integer.parseInt(entry.getFileName().toString())).ifPresent(seen::add);
+        find(Integer.parseInt(entry.getFileName().toString())).ifPresent(seen::add);
       }
     }
     return seen;
@@ -90,7 +90,7 @@ public final class RunningProcesses {
    * socket takes data. Processor time would not do: a logical walsender uses all that it gets while
    * it waits for a silent client.
    */
-  public static String progress(Seen process) {
+  public static String progress(ProcessInfo process) {
     int pid = process.pid();
     long pages = (counter(pid, "io", "rchar:") + counter(pid, "io", "wchar:")) / PAGE;
     // A long sync moves no bytes, but wakes the process whenever the disk has done a part.

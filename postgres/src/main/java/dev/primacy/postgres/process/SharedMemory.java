@@ -61,7 +61,7 @@ public record SharedMemory(long key, long id) {
   public List<Integer> holders() throws IOException {
     String mapping = "/SYSV%08x".formatted((int) key);
     List<Integer> holders = new ArrayList<>();
-    for (RunningProcesses.Seen process : RunningProcesses.all()) {
+    for (RunningProcesses.ProcessInfo process : RunningProcesses.all()) {
       boolean holds =
           RunningProcesses.text(process.pid(), "maps").stream()
               .flatMap(String::lines)

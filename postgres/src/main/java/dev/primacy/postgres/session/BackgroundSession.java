@@ -33,7 +33,7 @@ public final class BackgroundSession implements AutoCloseable {
       String name, LocalServerSettings.Times times, Login login, Work work) throws SQLException {
     BackgroundSession begun = new BackgroundSession();
     try {
-      begun.session = login.open(times.look());
+      begun.session = login.open(times.observation());
     } catch (SQLException e) {
       if (!SuperuserSession.isTimeout(e)) {
         throw e;
@@ -48,7 +48,7 @@ public final class BackgroundSession implements AutoCloseable {
     try (SuperuserSession opened = early != null ? early : login.open(patience)) {
       session = opened;
       if (!ended) {
-        opened.answerAnyTime();
+        opened.disableTimeout();
         work.run(opened);
       }
     } catch (SQLException | IOException e) {

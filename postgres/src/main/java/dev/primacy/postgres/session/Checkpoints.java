@@ -1,9 +1,9 @@
 package dev.primacy.postgres.session;
 
-import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.process.ShutdownLimits;
 import dev.primacy.os.Deadline;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.ShutdownLimits;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -28,20 +28,20 @@ public final class Checkpoints implements AutoCloseable {
   private Done begun = new Done(0, 0);
 
   /** The newest completed checkpoint, with the incarnation of the server that completed it. */
-  private record Done(long life, long number) {}
+  private record Done(long incarnation, long number) {}
 
   public Checkpoints(LocalServerSettings config) {
     this.config = config;
   }
 
   /** Returns the number of the newest checkpoint completed in this incarnation, or 0. */
-  public long completed(long life) {
+  public long completed(long incarnation) {
     Done newest = done;
-    return newest.life() == life ? newest.number() : 0;
+    return newest.incarnation() == incarnation ? newest.number() : 0;
   }
 
-  public EffectOutcome begin(long number, long life) throws SQLException {
-    Done wanted = new Done(life, number);
+  public EffectOutcome begin(long number, long incarnation) throws SQLException {
+    Done wanted = new Done(incarnation, number);
     BackgroundSession before = session;
     boolean underWay = wanted.equals(begun) && before != null && !before.hasEnded();
     if (underWay || wanted.equals(done)) {

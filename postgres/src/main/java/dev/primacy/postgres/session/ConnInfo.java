@@ -7,17 +7,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The keys and values of a libpq connection string, such as {@code primary_conninfo}. */
-public record ConnInfo(Map<String, String> words) {
+public record ConnInfo(Map<String, String> parameters) {
 
   public ConnInfo {
-    words = Collections.unmodifiableMap(new LinkedHashMap<>(words));
+    parameters = Collections.unmodifiableMap(new LinkedHashMap<>(parameters));
   }
 
   /**
    * Parses a connection string as PostgreSQL does. Of an invalid string it reads the valid part.
    */
   public static ConnInfo parse(String text) {
-    Map<String, String> words = new LinkedHashMap<>();
+    Map<String, String> parameters = new LinkedHashMap<>();
     int at = skipSpace(text, 0);
     while (at < text.length()) {
       int equals = text.indexOf('=', at);
@@ -26,10 +26,10 @@ public record ConnInfo(Map<String, String> words) {
       }
       StringBuilder value = new StringBuilder();
       int end = readValue(text, skipSpace(text, equals + 1), value);
-      words.put(text.substring(at, equals).strip(), value.toString());
+      parameters.put(text.substring(at, equals).strip(), value.toString());
       at = skipSpace(text, end);
     }
-    return new ConnInfo(words);
+    return new ConnInfo(parameters);
   }
 
   private static int readValue(String text, int from, StringBuilder value) {
@@ -60,14 +60,14 @@ public record ConnInfo(Map<String, String> words) {
 
   /** Returns a copy in which {@code key} has this value. */
   public ConnInfo with(String key, String value) {
-    Map<String, String> changed = new LinkedHashMap<>(words);
+    Map<String, String> changed = new LinkedHashMap<>(parameters);
     changed.put(key, value);
     return new ConnInfo(changed);
   }
 
   public String text() {
     StringBuilder text = new StringBuilder();
-    words.forEach((key, value) ->
+    parameters.forEach((key, value) ->
         text.append(text.isEmpty() ? "" : " ")
             .append(key)
             .append("='")
@@ -83,14 +83,14 @@ public record ConnInfo(Map<String, String> words) {
     if (primaryConninfo.isBlank()) {
       return Optional.empty();
     }
-    Map<String, String> words = parse(primaryConninfo).words();
-    String host = words.getOrDefault("host", words.getOrDefault("hostaddr", ""));
+    Map<String, String> parameters = parse(primaryConninfo).parameters();
+    String host = parameters.getOrDefault("host", parameters.getOrDefault("hostaddr", ""));
     String address =
         (host.indexOf(':') < 0 ? host : "[" + host + "]")
             + ":"
-            + words.getOrDefault("port", "5432");
+            + parameters.getOrDefault("port", "5432");
     // Without application_name PostgreSQL uses cluster_name or, if that is empty, this name.
     return Optional.of(
-        new Upstream(address, words.getOrDefault("application_name", "walreceiver")));
+        new Upstream(address, parameters.getOrDefault("application_name", "walreceiver")));
   }
 }

@@ -17,7 +17,7 @@ public final class KeptSession implements AutoCloseable {
   private final LocalServerSettings config;
   private final Optional<String> database;
   private @Nullable SuperuserSession session;
-  private long life;
+  private long incarnation;
   private @Nullable CompletableFuture<Optional<SuperuserSession>> slowLogin;
 
   /**
@@ -31,45 +31,45 @@ public final class KeptSession implements AutoCloseable {
   /**
    * Returns the session for this incarnation of the server, and opens it if necessary.
    *
-   * @param answer time limit for each answer from now on
+   * @param timeout time limit for each answer from now on
    */
-  public SuperuserSession of(long wanted, Duration answer) throws SQLException {
-    if (life != wanted) {
+  public SuperuserSession of(long wanted, Duration timeout) throws SQLException {
+    if (incarnation != wanted) {
       close();
-      life = wanted;
+      incarnation = wanted;
     }
     SuperuserSession kept = session;
     if (kept == null || !kept.isKept()) {
       closeSession();
-      kept = next(answer);
+      kept = next(timeout);
       session = kept;
     }
-    kept.answerWithin(answer);
+    kept.setTimeout(timeout);
     return kept;
   }
 
-  private SuperuserSession next(Duration answer) throws SQLException {
+  private SuperuserSession next(Duration timeout) throws SQLException {
     if (slowLogin != null && !slowLogin.isDone()) {
       throw new SQLException("no answer a moment ago", "08006");
     }
     Optional<SuperuserSession> opened = slowLogin == null ? Optional.empty() : slowLogin.join();
     slowLogin = null;
     try {
-      return opened.isPresent() ? opened.get() : open(answer);
+      return opened.isPresent() ? opened.get() : open(timeout);
     } catch (SQLException e) {
-      noticeSilence(e);
+      onFailure(e);
       throw e;
     }
   }
 
-  private SuperuserSession open(Duration answer) throws SQLException {
+  private SuperuserSession open(Duration timeout) throws SQLException {
     return database.isPresent()
-        ? SuperuserSession.open(config, database.get(), answer)
-        : SuperuserSession.open(config, answer);
+        ? SuperuserSession.open(config, database.get(), timeout)
+        : SuperuserSession.open(config, timeout);
   }
 
   /** Must be called after each failure. Only a timeout moves the next login to the background. */
-  public void noticeSilence(SQLException trouble) {
+  public void onFailure(SQLException trouble) {
     if (slowLogin == null && SuperuserSession.isTimeout(trouble)) {
       closeSession();
       slowLogin =

@@ -2,7 +2,6 @@ package dev.primacy.postgres.session;
 
 import dev.primacy.postgres.datadir.InstalledVersion;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.PostgresPrerequisites;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;

@@ -1,6 +1,5 @@
 package dev.primacy.postgres.session;
 
-import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -58,8 +57,7 @@ public final class SuperuserSession implements AutoCloseable {
   public static SuperuserSession open(LocalServerSettings config, Duration answer)
       throws SQLException {
     SQLException first = null;
-    for (String database :
-        List.of(config.admin().database(), OwnDatabase.NAME, TEMPLATE)) {
+    for (String database : List.of(config.admin().database(), OwnDatabase.NAME, TEMPLATE)) {
       try {
         return open(config, database, answer);
       } catch (SQLException e) {
@@ -126,12 +124,12 @@ public final class SuperuserSession implements AutoCloseable {
       throw new IllegalStateException("the driver does not know its own URL");
     }
     SuperuserSession session = new SuperuserSession(connection, database.equals(TEMPLATE));
-    session.answerWithin(answer);
+    session.setTimeout(answer);
     return session;
   }
 
   /** Sets the time limit for each answer from now on. */
-  void answerWithin(Duration answer) throws SQLException {
+  void setTimeout(Duration answer) throws SQLException {
     connection.setNetworkTimeout(Runnable::run, Math.toIntExact(answer.toMillis()));
   }
 
@@ -139,7 +137,7 @@ public final class SuperuserSession implements AutoCloseable {
    * Removes the time limit. Used for commits that wait for standbys and for checkpoints, because
    * PostgreSQL has no time limit for them.
    */
-  public void answerAnyTime() throws SQLException {
+  public void disableTimeout() throws SQLException {
     connection.setNetworkTimeout(Runnable::run, Integer.MAX_VALUE);
   }
 

@@ -53,7 +53,8 @@ public record HistoryFiles(Path wal) {
 
   private record Parsed(String text, List<Fork> forks, SortedMap<Integer, Long> ids) {}
 
-  // Each observation of the server reads the same file several times, and it grows with every promotion.
+  // Each observation of the server reads the same file several times, and it grows with every
+  // promotion.
   private static volatile Parsed lastParsed = new Parsed("", List.of(), new TreeMap<>());
 
   public Path file(int timeline) {
@@ -205,7 +206,7 @@ public record HistoryFiles(Path wal) {
    * the parent's last segment to the new timeline, and then writes the history file. If it is
    * killed in between, it continues on the parent, and the copied segment is meaningless.
    */
-  boolean isTrue(int timeline) throws IOException {
+  boolean wasUsed(int timeline) throws IOException {
     return timeline == FIRST || !forks(timeline).isEmpty();
   }
 
@@ -248,7 +249,7 @@ public record HistoryFiles(Path wal) {
   /** Returns the highest timeline that has a history other than a neutral file. */
   public int newestNumber() throws IOException {
     for (int timeline : numbers().stream().sorted(Comparator.reverseOrder()).toList()) {
-      if (timeline > FIRST && isTrue(timeline)) {
+      if (timeline > FIRST && wasUsed(timeline)) {
         return timeline;
       }
     }

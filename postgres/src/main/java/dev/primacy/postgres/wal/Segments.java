@@ -63,7 +63,7 @@ public record Segments(Path wal) {
             .sorted(Comparator.reverseOrder())
             .toList();
     for (int timeline : there) {
-      if (history.isTrue(timeline)) {
+      if (history.wasUsed(timeline)) {
         return OptionalInt.of(holding(end, timeline));
       }
     }
@@ -99,7 +99,7 @@ public record Segments(Path wal) {
     for (String name : names().stream().sorted().toList()) {
       long bytes = Files.size(wal.resolve(name));
       Segment segment = Segment.of(name, bytes);
-      if (segment.timeline() > newest.timeline() && history.isTrue(segment.timeline())) {
+      if (segment.timeline() > newest.timeline() && history.wasUsed(segment.timeline())) {
         newest = new Fork(segment.timeline(), new Lsn(segment.number() * bytes));
       }
     }
@@ -298,16 +298,16 @@ public record Segments(Path wal) {
   }
 
   /**
-   * Returns the files with WAL from {@code parting} on, of its timeline and all higher ones.
+   * Returns the files with WAL from {@code divergence} on, of its timeline and all higher ones.
    * PostgreSQL renames old files for later use; these are skipped, because the position in their
    * first page does not match.
    */
-  public List<Path> from(Fork parting, long segmentBytes) throws IOException {
-    long first = Long.divideUnsigned(parting.lsn().value(), segmentBytes);
+  public List<Path> from(Fork divergence, long segmentBytes) throws IOException {
+    long first = Long.divideUnsigned(divergence.lsn().value(), segmentBytes);
     List<Path> files = new ArrayList<>();
     for (String name : names()) {
       Segment segment = Segment.of(name, segmentBytes);
-      boolean wanted = segment.timeline() >= parting.timeline() && segment.number() >= first;
+      boolean wanted = segment.timeline() >= divergence.timeline() && segment.number() >= first;
       Path file = wal.resolve(name);
       if (wanted && beginsAt(file) == segment.number() * segmentBytes) {
         files.add(file);

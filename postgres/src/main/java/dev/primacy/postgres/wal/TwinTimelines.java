@@ -71,7 +71,7 @@ public final class TwinTimelines {
   public List<Path> unreached(int reached, Lineage wanted) throws IOException {
     List<Path> files = new ArrayList<>();
     for (int number = history.newestNumber(); number > reached; number--) {
-      if (history.isTrue(number) && !isPartOf(history.timeline(number), wanted)) {
+      if (history.wasUsed(number) && !isPartOf(history.timeline(number), wanted)) {
         files.add(history.file(number));
       }
     }
@@ -111,12 +111,12 @@ public final class TwinTimelines {
     String text = history.text(number);
     return !text.contains(HistoryFileTimelineIds.line(ancestor))
         && (ancestor.isOrdered() || HistoryFileTimelineIds.read(text).containsKey(number))
-        && history.isTrue(number);
+        && history.wasUsed(number);
   }
 
   /** Returns whether another node's history file for this number belongs to a twin of ours. */
   public boolean isTwin(int timeline, String otherFile) throws IOException {
     Long other = HistoryFileTimelineIds.read(otherFile).get(timeline);
-    return other != null && history.isTrue(timeline) && other != history.timeline(timeline).id();
+    return other != null && history.wasUsed(timeline) && other != history.timeline(timeline).id();
   }
 }

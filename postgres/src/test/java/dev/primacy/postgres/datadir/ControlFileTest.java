@@ -1,11 +1,11 @@
 package dev.primacy.postgres.datadir;
 
-import dev.primacy.postgres.wal.WholeRecords;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.postgres.wal.WholeRecords;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;

@@ -1,10 +1,10 @@
 package dev.primacy.postgres.datadir;
 
-import dev.primacy.postgres.process.EffectOutcome;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
+import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -47,7 +47,7 @@ class PostmasterTest {
   }
 
   @Test
-  void eachStartIsAnotherLife() {
+  void eachStartIsANewIncarnation() {
     List<String> later = new ArrayList<>(FILE);
     later.set(2, "1795377606");
     List<String> other = new ArrayList<>(FILE);
@@ -60,7 +60,7 @@ class PostmasterTest {
   @Test
   void anotherProcessUnderItsNumberIsNotThePostmaster() {
     int own = Math.toIntExact(ProcessHandle.current().pid());
-    assertThat(new Postmaster(own, directory, 1, Optional.empty(), "ready").lives()).isFalse();
+    assertThat(new Postmaster(own, directory, 1, Optional.empty(), "ready").isAlive()).isFalse();
   }
 
   @Test
@@ -80,15 +80,15 @@ class PostmasterTest {
   @Test
   void aProcessWithABracketInItsNameIsRead() {
     String line = "4711 (a) b (c) S 17 4711 4711 0 -1 4194304 1 2 3 4 5 6 7 8 20 0 1 0 987654 1 2";
-    assertThat(RunningProcesses.Seen.parse(line))
-        .isEqualTo(new RunningProcesses.Seen(4711, "a) b (c", 'S', 17, 987654));
+    assertThat(RunningProcesses.ProcessInfo.parse(line))
+        .isEqualTo(new RunningProcesses.ProcessInfo(4711, "a) b (c", 'S', 17, 987654));
   }
 
   @Test
   void theOwnProcessIsSeen() throws IOException {
     int own = Math.toIntExact(ProcessHandle.current().pid());
-    assertThat(RunningProcesses.see(own)).isPresent();
-    assertThat(RunningProcesses.all()).extracting(RunningProcesses.Seen::pid).contains(own);
+    assertThat(RunningProcesses.find(own)).isPresent();
+    assertThat(RunningProcesses.all()).extracting(RunningProcesses.ProcessInfo::pid).contains(own);
     assertThat(RunningProcesses.title(own)).contains("java");
   }
 }

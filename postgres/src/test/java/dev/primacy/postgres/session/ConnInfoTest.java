@@ -43,6 +43,6 @@ class ConnInfoTest {
     words.put("host", "::1");
     words.put("passfile", "/var/lib/o'brien\\x/ pgpass");
     words.put("application_name", "");
-    assertThat(ConnInfo.parse(new ConnInfo(words).text()).words()).isEqualTo(words);
+    assertThat(ConnInfo.parse(new ConnInfo(words).text()).parameters()).isEqualTo(words);
   }
 }

@@ -70,7 +70,7 @@ class HistoryFilesTest {
   }
 
   @Test
-  void theIdOfTheNextTimelineStandsInTheFileThatPostgresqlCopies() throws IOException {
+  void theIdOfTheNextTimelineIsInTheFileThatPostgresqlCopies() throws IOException {
     write(2, "# primacy: timeline 2 has the id 20\n1\t0/3000000\tby order\n");
     history.prepare(2, new Timeline(3, 29), false);
     history.prepare(2, new Timeline(3, 30), false);
@@ -80,7 +80,7 @@ class HistoryFilesTest {
   }
 
   @Test
-  void theIdForAPromotionThatDidNotHappenIsForgotten() throws IOException {
+  void theIdForAPromotionThatDidNotHappenIsRemoved() throws IOException {
     history.prepare(1, new Timeline(2, 20), false);
     history.forgetPreparations();
     write(2, Files.readString(history.file(1)) + "1\t0/3000000\tby hand\n");

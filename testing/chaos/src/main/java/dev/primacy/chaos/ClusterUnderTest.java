@@ -15,31 +15,31 @@ import java.util.function.Predicate;
 
 /**
  * The cluster that the benchmark breaks, with a network of its own if the test needs one. Each
- * method that causes a fault returns the {@link Cure} for it.
+ * method that causes a fault returns the {@link Repair} for it.
  */
 public record ClusterUnderTest(LocalCluster cluster, Optional<HostNetworkNamespaces> networks)
     implements AutoCloseable {
 
   /** Ends a fault and repairs its consequences. */
   @FunctionalInterface
-  public interface Cure {
+  public interface Repair {
     void apply();
   }
 
-  static final Cure HEALS_BY_ITSELF = () -> {};
+  static final Repair HEALS_BY_ITSELF = () -> {};
 
   /** Prepares a cluster without starting it. */
-  public static ClusterUnderTest prepare(LocalClusterLayout.Wish wish, boolean onNetworks) {
+  public static ClusterUnderTest prepare(LocalClusterLayout.Spec spec, boolean onNetworks) {
     if (!onNetworks) {
-      return new ClusterUnderTest(LocalCluster.prepare(wish), Optional.empty());
+      return new ClusterUnderTest(LocalCluster.prepare(spec), Optional.empty());
     }
     OwnNetwork.obstacle()
         .ifPresent(why -> {
           throw new CommandFailure(
               Exit.CONFIGURATION, "this fault needs network namespaces: " + why);
         });
-    HostNetworkNamespaces networks = HostNetworkNamespaces.make(wish.nodes());
-    return new ClusterUnderTest(LocalCluster.prepare(wish, networks), Optional.of(networks));
+    HostNetworkNamespaces networks = HostNetworkNamespaces.make(spec.nodes());
+    return new ClusterUnderTest(LocalCluster.prepare(spec, networks), Optional.of(networks));
   }
 
   /** Stops the cluster and its network. It may be called twice. */
@@ -57,18 +57,18 @@ public record ClusterUnderTest(LocalCluster cluster, Optional<HostNetworkNamespa
     return cluster.managerBeside(cluster.primary()).filter(leader()::equals).isPresent();
   }
 
-  /** Returns a node that is not the primary and that satisfies {@code wished}. */
-  public NodeId standby(Predicate<NodeId> wished) {
+  /** Returns a node that is not the primary and that satisfies {@code preferred}. */
+  public NodeId standby(Predicate<NodeId> preferred) {
     NodeId primary = cluster.primary();
     return cluster.plan().nodes().stream()
         .map(node -> node.id())
         .filter(node -> !node.equals(primary))
-        .filter(wished)
+        .filter(preferred)
         .findFirst()
         .orElseThrow();
   }
 
-  Cure crash(NodeId node) {
+  Repair crash(NodeId node) {
     var _ = cluster.server(node).kill();
     return HEALS_BY_ITSELF;
   }
@@ -77,7 +77,7 @@ public record ClusterUnderTest(LocalCluster cluster, Optional<HostNetworkNamespa
    * Kills all processes of a host: its server, its agent and its manager. The kernel keeps running
    * and refuses connections.
    */
-  public Cure killHost(NodeId node) {
+  public Repair killHost(NodeId node) {
     Optional<ManagerId> manager = cluster.managerBeside(node);
     cluster.killHost(node);
     manager.ifPresent(cluster::killManager);
@@ -88,16 +88,16 @@ public record ClusterUnderTest(LocalCluster cluster, Optional<HostNetworkNamespa
   }
 
   /** Like {@link #killHost}, but the host gives no answer, and its connections are not closed. */
-  public Cure cutPower(NodeId node) {
+  public Repair cutPower(NodeId node) {
     Cut cut = cut(node, Direction.BOTH);
-    Cure start = killHost(node);
+    Repair start = killHost(node);
     return () -> {
       cut.close();
       start.apply();
     };
   }
 
-  Cure partition(NodeId node, Direction direction) {
+  Repair partition(NodeId node, Direction direction) {
     return cut(node, direction)::close;
   }
 
@@ -110,17 +110,17 @@ public record ClusterUnderTest(LocalCluster cluster, Optional<HostNetworkNamespa
     return networks.orElseThrow().cut(cluster.host(node), direction);
   }
 
-  Cure freeze(NodeId node) {
+  Repair freeze(NodeId node) {
     FrozenProcesses frozen = cluster.freezeHost(node);
     return frozen::close;
   }
 
-  Cure moveTo(NodeId next) {
+  Repair moveTo(NodeId next) {
     cluster.switchover(next);
     return HEALS_BY_ITSELF;
   }
 
-  Cure killManagers(List<ManagerId> managers) {
+  Repair killManagers(List<ManagerId> managers) {
     managers.forEach(cluster::killManager);
     return () -> managers.forEach(cluster::startManager);
   }

@@ -1,6 +1,6 @@
 package dev.primacy.chaos;
 
-import dev.primacy.chaos.ClusterUnderTest.Cure;
+import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.HostNetworkNamespaces.Direction;
 import dev.primacy.core.id.NodeId;
 import java.util.List;
@@ -11,8 +11,8 @@ public enum FaultScenario {
   /** The primary's postmaster is killed. */
   CRASH {
     @Override
-    Cure strike(ClusterUnderTest ground) {
-      return ground.crash(ground.cluster().primary());
+    Repair strike(ClusterUnderTest testbed) {
+      return testbed.crash(testbed.cluster().primary());
     }
   },
 
@@ -22,27 +22,27 @@ public enum FaultScenario {
    */
   PROCESSES_KILLED {
     @Override
-    Cure strike(ClusterUnderTest ground) {
-      return ground.killHost(ground.cluster().primary());
+    Repair strike(ClusterUnderTest testbed) {
+      return testbed.killHost(testbed.cluster().primary());
     }
   },
 
   /** All processes of the primary's host are killed, including the leader of the managers. */
   PROCESSES_KILLED_WITH_LEADER(Stage.LEADER_BESIDE_PRIMARY) {
     @Override
-    Cure strike(ClusterUnderTest ground) {
-      return ground.killHost(ground.cluster().primary());
+    Repair strike(ClusterUnderTest testbed) {
+      return testbed.killHost(testbed.cluster().primary());
     }
   },
 
   /** The primary's postmaster is killed, and the leader of the managers on another host. */
   PRIMARY_AND_LEADER {
     @Override
-    Cure strike(ClusterUnderTest ground) {
+    Repair strike(ClusterUnderTest testbed) {
       // Read this first: after the leader's end, another manager may report an older state.
-      NodeId primary = ground.cluster().primary();
-      Cure manager = ground.killManagers(List.of(ground.leader()));
-      Cure _ = ground.crash(primary);
+      NodeId primary = testbed.cluster().primary();
+      Repair manager = testbed.killManagers(List.of(testbed.leader()));
+      Repair _ = testbed.crash(primary);
       return manager;
     }
   },
@@ -50,64 +50,64 @@ public enum FaultScenario {
   /** The primary's host loses power: it sends nothing more and answers nothing. */
   POWER_LOST(Stage.NETWORKS) {
     @Override
-    Cure strike(ClusterUnderTest ground) {
-      return ground.cutPower(ground.cluster().primary());
+    Repair strike(ClusterUnderTest testbed) {
+      return testbed.cutPower(testbed.cluster().primary());
     }
   },
 
   /** The primary's host loses power, and the leader of the managers runs on it. */
   POWER_LOST_WITH_LEADER(Stage.NETWORKS_AND_LEADER) {
     @Override
-    Cure strike(ClusterUnderTest ground) {
-      return ground.cutPower(ground.cluster().primary());
+    Repair strike(ClusterUnderTest testbed) {
+      return testbed.cutPower(testbed.cluster().primary());
     }
   },
 
   /** The primary's host is cut off from the network, but everything on it keeps running. */
   PARTITION(Stage.NETWORKS) {
     @Override
-    Cure strike(ClusterUnderTest ground) {
-      return ground.partition(ground.cluster().primary(), Direction.BOTH);
+    Repair strike(ClusterUnderTest testbed) {
+      return testbed.partition(testbed.cluster().primary(), Direction.BOTH);
     }
   },
 
   /** The primary's host receives nothing more, but can still send. */
   PARTITION_INBOUND(Stage.NETWORKS) {
     @Override
-    Cure strike(ClusterUnderTest ground) {
-      return ground.partition(ground.cluster().primary(), Direction.IN);
+    Repair strike(ClusterUnderTest testbed) {
+      return testbed.partition(testbed.cluster().primary(), Direction.IN);
     }
   },
 
   /** The primary's host can send nothing more, but still receives. */
   PARTITION_OUTBOUND(Stage.NETWORKS) {
     @Override
-    Cure strike(ClusterUnderTest ground) {
-      return ground.partition(ground.cluster().primary(), Direction.OUT);
+    Repair strike(ClusterUnderTest testbed) {
+      return testbed.partition(testbed.cluster().primary(), Direction.OUT);
     }
   },
 
   /** The primary's server and its agent are frozen, and continue later. */
   FREEZE {
     @Override
-    Cure strike(ClusterUnderTest ground) {
-      return ground.freeze(ground.cluster().primary());
+    Repair strike(ClusterUnderTest testbed) {
+      return testbed.freeze(testbed.cluster().primary());
     }
   },
 
   /** An operator orders a switchover. */
   SWITCHOVER {
     @Override
-    Cure strike(ClusterUnderTest ground) {
-      return ground.moveTo(ground.standby(_ -> true));
+    Repair strike(ClusterUnderTest testbed) {
+      return testbed.moveTo(testbed.standby(_ -> true));
     }
   },
 
   /** The leader of the managers is killed. The figure is the time until another one leads. */
   LEADER_LOST {
     @Override
-    Cure strike(ClusterUnderTest ground) {
-      return ground.killManagers(List.of(ground.leader()));
+    Repair strike(ClusterUnderTest testbed) {
+      return testbed.killManagers(List.of(testbed.leader()));
     }
 
     @Override
@@ -119,9 +119,9 @@ public enum FaultScenario {
   /** All managers are killed. Clients must not notice it. */
   ALL_MANAGERS {
     @Override
-    Cure strike(ClusterUnderTest ground) {
-      return ground.killManagers(
-          ground.cluster().plan().managers().stream().map(m -> m.id()).toList());
+    Repair strike(ClusterUnderTest testbed) {
+      return testbed.killManagers(
+          testbed.cluster().plan().managers().stream().map(m -> m.id()).toList());
     }
 
     @Override
@@ -171,19 +171,19 @@ public enum FaultScenario {
    * Moves the primary to the host of the managers' leader, or away from it. A failover takes much
    * longer if the leader is lost with the primary.
    */
-  void arrange(ClusterUnderTest ground) {
+  void arrange(ClusterUnderTest testbed) {
     boolean together = stage == Stage.LEADER_BESIDE_PRIMARY || stage == Stage.NETWORKS_AND_LEADER;
-    if (ground.isLeaderBesidePrimary() != together) {
-      var leader = ground.leader();
-      Cure _ =
-          ground.moveTo(
-              ground.standby(node ->
+    if (testbed.isLeaderBesidePrimary() != together) {
+      var leader = testbed.leader();
+      Repair _ =
+          testbed.moveTo(
+              testbed.standby(node ->
                   !together
-                      || ground.cluster().managerBeside(node).filter(leader::equals).isPresent()));
+                      || testbed.cluster().managerBeside(node).filter(leader::equals).isPresent()));
     }
   }
 
-  abstract Cure strike(ClusterUnderTest ground);
+  abstract Repair strike(ClusterUnderTest testbed);
 
   public Measured measured() {
     return Measured.WRITE_GAP;

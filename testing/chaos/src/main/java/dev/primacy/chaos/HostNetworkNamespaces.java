@@ -22,7 +22,7 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
   private static final String NETWORK = "10.77.0.";
   private static final int FIRST = 11;
   private static final Duration LIMIT = Duration.ofSeconds(5);
-  private static final Duration GLANCE = Duration.ofMillis(5);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
   /** Which packets are dropped, as seen from the host. */
   public enum Direction {
@@ -101,7 +101,7 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
         if (!holder.isAlive() || deadline - System.nanoTime() < 0) {
           throw new IllegalStateException("no network namespace for a host");
         }
-        LockSupport.parkNanos(GLANCE.toNanos());
+        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
       }
       return holder;
     } catch (IOException e) {

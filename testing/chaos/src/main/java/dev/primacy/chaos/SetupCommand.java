@@ -15,7 +15,7 @@ public final class SetupCommand {
 
   public static void require(List<String> command, String input) {
     ProgramRunner.Ended ended = ProgramRunner.run(command, input, LIMIT);
-    if (!ended.isGood()) {
+    if (!ended.succeeded()) {
       throw new CommandFailure(
           Exit.FAILED, "'%s' failed: %s".formatted(String.join(" ", command), ended.lastLine()));
     }

@@ -3,7 +3,7 @@ package dev.primacy.chaos;
 import dev.primacy.api.v1.FencingEvidence;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.PhaseTime;
-import dev.primacy.chaos.ClusterUnderTest.Cure;
+import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.FaultScenario.Measured;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalCluster;
@@ -50,25 +50,25 @@ public final class Trial implements AutoCloseable {
     }
   }
 
-  private final ClusterUnderTest ground;
+  private final ClusterUnderTest testbed;
   private final AcknowledgedWriter writer;
 
-  private Trial(ClusterUnderTest ground, AcknowledgedWriter writer) {
-    this.ground = ground;
+  private Trial(ClusterUnderTest testbed, AcknowledgedWriter writer) {
+    this.testbed = testbed;
     this.writer = writer;
   }
 
-  public static Trial prepare(ClusterUnderTest ground) throws SQLException {
+  public static Trial prepare(ClusterUnderTest testbed) throws SQLException {
     return new Trial(
-        ground, AcknowledgedWriter.start(ground.cluster().connectionString(), WRITE_PAUSE));
+        testbed, AcknowledgedWriter.start(testbed.cluster().connectionString(), WRITE_PAUSE));
   }
 
   /** Waits until all is well, with the primary on the host where the scenario needs it. */
   public void arrange(FaultScenario scenario) {
-    LocalCluster cluster = ground.cluster();
+    LocalCluster cluster = testbed.cluster();
     cluster.awaitManagers(WELL_AGAIN);
     cluster.awaitSteady(WELL_AGAIN, _ -> {});
-    scenario.arrange(ground);
+    scenario.arrange(testbed);
     cluster.awaitSteady(WELL_AGAIN, _ -> {});
     // A restarted manager must first replay its log. Without this wait, that would distort the
     // measurement.
@@ -76,13 +76,13 @@ public final class Trial implements AutoCloseable {
   }
 
   public Result run(FaultScenario scenario) throws SQLException {
-    LocalCluster cluster = ground.cluster();
+    LocalCluster cluster = testbed.cluster();
     // A write gap begins with an acknowledged write, so there must be one first.
     require(writer.awaitMore(ROWS_BEFORE, LIMIT));
     int gaps = writer.gaps().size();
     long epoch = cluster.status().orElseThrow().getClusters(0).getEpoch();
     long struck = System.nanoTime();
-    Cure cure = scenario.strike(ground);
+    Repair repair = scenario.strike(testbed);
     Optional<Duration> figure = Optional.empty();
     switch (scenario.measured()) {
       case WRITE_GAP -> require(writer.awaitGap(gaps, LIMIT).isPresent());
@@ -92,7 +92,7 @@ public final class Trial implements AutoCloseable {
         figure = Optional.of(Duration.ofNanos(System.nanoTime() - struck));
       }
     }
-    cure.apply();
+    repair.apply();
     cluster.awaitSteady(WELL_AGAIN, _ -> {});
     AcknowledgedWriter.Comparison comparison = writer.compare();
     return result(
@@ -128,7 +128,7 @@ public final class Trial implements AutoCloseable {
   }
 
   private OperationRecord operationAfter(long epoch) {
-    OperationRecord operation = ground.cluster().explain().getOperation();
+    OperationRecord operation = testbed.cluster().explain().getOperation();
     if (operation.getEpoch() <= epoch) {
       throw new CommandFailure(Exit.FAILED, "the managers recorded no failover after this fault");
     }

@@ -21,7 +21,7 @@ public final class VerdictPoller implements AutoCloseable {
 
   private static final Duration PAUSE = Duration.ofMillis(50);
 
-  private static final Set<Verdict> CONVICTIONS =
+  private static final Set<Verdict> FAILURE_VERDICTS =
       EnumSet.of(
           Verdict.VERDICT_CRASHED,
           Verdict.VERDICT_UNREACHABLE,
@@ -75,8 +75,8 @@ public final class VerdictPoller implements AutoCloseable {
   }
 
   /** Returns the observed verdicts that lead to a failover. */
-  List<Verdict> convictions() {
-    return times().keySet().stream().filter(CONVICTIONS::contains).toList();
+  List<Verdict> failureVerdicts() {
+    return times().keySet().stream().filter(FAILURE_VERDICTS::contains).toList();
   }
 
   /** Returns how often the verdict changed to anything but healthy. */

@@ -97,20 +97,20 @@ class ApplicationsIT {
         assertThat(WebAnswer.to(method, old.http() + "/replica", "").status()).isEqualTo(503);
       }
       String standby =
-          cluster.plan().node(CLUSTER.ground().standby(_ -> true)).http() + "/sync?lag=16MB";
+          cluster.plan().node(CLUSTER.testbed().standby(_ -> true)).http() + "/sync?lag=16MB";
       await()
           .atMost(RealCluster.SOON)
           .until(() -> WebAnswer.to("GET", standby, "").status() == 200);
 
-      ClusterUnderTest.Cure cure =
-          CLUSTER.ground().partition(old.id(), HostNetworkNamespaces.Direction.OTHER_HOSTS);
+      ClusterUnderTest.Repair repair =
+          CLUSTER.testbed().partition(old.id(), HostNetworkNamespaces.Direction.OTHER_HOSTS);
       try {
         NodeId next = awaitSuccessor(old.id());
         assertThat(WebAnswer.to("GET", old.http() + "/primary", ""))
             .isEqualTo(new WebAnswer(503, "{\"state\": \"primary\"}\n"));
         awaitProxyLeadsTo(next);
       } finally {
-        cure.apply();
+        repair.apply();
       }
     }
   }
@@ -229,7 +229,7 @@ class ApplicationsIT {
         Run.Started shell = Run.start(cluster, "topology", "--watch", "--output", "json")) {
       python.awaitOutput("epoch");
       NodeId old = cluster.primary();
-      cluster.switchover(CLUSTER.ground().standby(_ -> true));
+      cluster.switchover(CLUSTER.testbed().standby(_ -> true));
       Address next = cluster.plan().node(awaitSuccessor(old)).postgres();
       awaitHealth();
 

@@ -1,13 +1,13 @@
 package dev.primacy.chaos;
 
-import dev.primacy.chaos.bench.SaturationBench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.chaos.ClusterUnderTest.Cure;
+import dev.primacy.chaos.ClusterUnderTest.Repair;
+import dev.primacy.chaos.bench.SaturationBench;
+import dev.primacy.core.decision.LeaderPlacement;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.decision.LeaderPlacement;
 import dev.primacy.localcluster.LocalCluster;
 import java.sql.SQLException;
 import java.util.function.Predicate;
@@ -24,17 +24,17 @@ class BusyCoresIT {
   /** One test for both, because each needs half a minute without a fault. */
   @Test
   void thereIsNoFailoverAndTheLeadershipLeavesTheHostOfThePrimary() throws SQLException {
-    ClusterUnderTest ground = CLUSTER.ground();
-    ManagerId leader = ground.leader();
+    ClusterUnderTest testbed = CLUSTER.testbed();
+    ManagerId leader = testbed.leader();
     Predicate<NodeId> isBesideLeader =
         node -> CLUSTER.cluster().managerBeside(node).filter(leader::equals).isPresent();
     if (!isBesideLeader.test(CLUSTER.primary())) {
-      Cure _ = ground.moveTo(ground.standby(isBesideLeader));
+      Repair _ = testbed.moveTo(testbed.standby(isBesideLeader));
       await().atMost(RealCluster.SOON).until(() -> isBesideLeader.test(CLUSTER.primary()));
     }
     long epoch = CLUSTER.awaitSteady().getEpoch();
 
-    assertThat(new SaturationBench().measure(ground, LeaderPlacement.QUIET)).isTrue();
+    assertThat(new SaturationBench().measure(testbed, LeaderPlacement.QUIET)).isTrue();
 
     var _ =
         CLUSTER
@@ -46,7 +46,7 @@ class BusyCoresIT {
                     LocalCluster.leader(s).filter(leader::equals).isEmpty()
                         && LocalCluster.leader(s).isPresent());
 
-    assertThat(ground.isLeaderBesidePrimary()).isFalse();
+    assertThat(testbed.isLeaderBesidePrimary()).isFalse();
     assertThat(CLUSTER.epoch()).isEqualTo(epoch);
   }
 }

@@ -47,7 +47,7 @@ class ByHandIT {
   @Test
   void aStandbyThatWasPromotedByHandNeverPassesForTheNextPrimary() {
     NodeId primary = cluster.primary();
-    NodePostgres promoted = cluster.server(CLUSTER.ground().standby(_ -> true));
+    NodePostgres promoted = cluster.server(CLUSTER.testbed().standby(_ -> true));
     List<FrozenProcesses> managers =
         cluster.status().orElseThrow().getManagersList().stream()
             .map(m -> cluster.freezeManager(new ManagerId(m.getId())))
@@ -66,7 +66,7 @@ class ByHandIT {
   @Test
   void aStandbyThatWasPromotedByHandAMomentAgoIsNoReasonToLoseARow() {
     NodeId primary = cluster.primary();
-    promoteByHand(cluster.server(CLUSTER.ground().standby(_ -> true)));
+    promoteByHand(cluster.server(CLUSTER.testbed().standby(_ -> true)));
     var _ = cluster.server(primary).kill();
     assertThat(writer.awaitMore(SOME_ROWS, RealCluster.SOON)).isTrue();
   }

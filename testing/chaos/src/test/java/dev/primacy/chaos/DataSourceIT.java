@@ -1,7 +1,5 @@
 package dev.primacy.chaos;
 
-import dev.primacy.chaos.bench.OneClusterBench;
-import dev.primacy.chaos.bench.ClientsBench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -10,6 +8,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import dev.primacy.chaos.bench.ClientsBench;
+import dev.primacy.chaos.bench.OneClusterBench;
 import dev.primacy.client.CommitOutcome;
 import dev.primacy.client.PrimacyDataSource;
 import dev.primacy.client.UnansweredCommitException;
@@ -62,7 +62,8 @@ class DataSourceIT {
   @Test
   void aPoolWritesAgainAfterItsPrimaryHasFallenSilent() {
     assertThat(
-            CommandLine.populateCommand(new ClientsBench(), "--trials=1").measure(CLUSTER.ground()))
+            CommandLine.populateCommand(new ClientsBench(), "--trials=1")
+                .measure(CLUSTER.testbed()))
         .isTrue();
   }
 
@@ -73,8 +74,8 @@ class DataSourceIT {
       // The managers wait, so that the commit is sent before they begin the failover.
       List<FrozenProcesses> managers =
           cluster.plan().managers().stream().map(m -> cluster.freezeManager(m.id())).toList();
-      ClusterUnderTest.Cure cure =
-          CLUSTER.ground().partition(nodeOf(client), HostNetworkNamespaces.Direction.OTHER_HOSTS);
+      ClusterUnderTest.Repair repair =
+          CLUSTER.testbed().partition(nodeOf(client), HostNetworkNamespaces.Direction.OTHER_HOSTS);
       try {
         String id;
         FutureTask<UnansweredCommitException> commit;
@@ -93,7 +94,7 @@ class DataSourceIT {
         }
         assertThat(lost.outcome(RealCluster.SOON)).isEqualTo(CommitOutcome.NOT_COMMITTED);
       } finally {
-        cure.apply();
+        repair.apply();
       }
     }
   }
@@ -113,7 +114,7 @@ class DataSourceIT {
     }
     assertThat(lost.outcome(RealCluster.SOON)).isEqualTo(CommitOutcome.COMMITTED);
 
-    NodeId next = CLUSTER.ground().standby(_ -> true);
+    NodeId next = CLUSTER.testbed().standby(_ -> true);
     cluster.switchover(next);
     // Each attempt during the switchover waits, and none fails.
     await()

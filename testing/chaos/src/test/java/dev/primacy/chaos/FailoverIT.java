@@ -52,7 +52,7 @@ class FailoverIT {
   }
 
   @Test
-  void aCrashedPrimaryIsReplacedByRecruitingItsStandbys() throws InterruptedException {
+  void aCrashedPrimaryIsReplacedByOneOfItsStandbys() throws InterruptedException {
     NodeId old = cluster.primary();
     long epoch = CLUSTER.epoch();
     var _ = cluster.server(old).kill();
@@ -176,7 +176,7 @@ class FailoverIT {
           crowd.held(), crowd.refused(), seen.times());
       assertThat(crowd.trouble()).isEmpty();
       assertThat(crowd.held()).isGreaterThanOrEqualTo(40);
-      assertThat(seen.convictions()).isEmpty();
+      assertThat(seen.failureVerdicts()).isEmpty();
       assertThat(writer.count()).isGreaterThan(before + 100);
     }
     assertThat(writer.awaitMore(100, GAP)).isTrue();
@@ -209,7 +209,7 @@ class FailoverIT {
   @Test
   void aDeadStandbyLeavesTheRuleAndComesBack() {
     NodeId primary = cluster.primary();
-    NodeId standby = CLUSTER.ground().standby(_ -> true);
+    NodeId standby = CLUSTER.testbed().standby(_ -> true);
     cluster.killAgent(standby); // this server is not started again
     var _ = cluster.server(standby).kill();
     cluster.await(

@@ -34,8 +34,8 @@ class FirewallIT {
 
   @Test
   void noSwitchoverMakesItPrimary() {
-    NodeId next = CLUSTER.ground().standby(_ -> true);
-    try (HostNetworkNamespaces.Cut _ = CLUSTER.ground().shutPort(next)) {
+    NodeId next = CLUSTER.testbed().standby(_ -> true);
+    try (HostNetworkNamespaces.Cut _ = CLUSTER.testbed().shutPort(next)) {
       assertThat(CLUSTER.cluster().wouldSwitchover(next).getFindingsList())
           .filteredOn(finding -> !finding.getPassed())
           .extracting(finding -> finding.getCheck())
@@ -50,7 +50,7 @@ class FirewallIT {
   /** The firewall shuts the port after the checks, so the node does become primary at first. */
   @Test
   void aNewPrimaryThatNoStandbyReachesIsReplaced() throws SQLException {
-    NodeId next = CLUSTER.ground().standby(_ -> true);
+    NodeId next = CLUSTER.testbed().standby(_ -> true);
     long epoch = CLUSTER.epoch();
     try (HostNetworkNamespaces.Cut _ = shutPortDuringSwitchover(next)) {
       var _ =
@@ -79,7 +79,7 @@ class FirewallIT {
                   "the stop of the primary",
                   RealCluster.SOON,
                   status -> status.getClusters(0).getPhase() == Phase.PHASE_STOPPING_PRIMARY);
-      return CLUSTER.ground().shutPort(next);
+      return CLUSTER.testbed().shutPort(next);
     }
   }
 }

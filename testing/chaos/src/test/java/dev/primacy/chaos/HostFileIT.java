@@ -71,7 +71,7 @@ class HostFileIT {
   @Test
   @Order(0)
   void checkFollowsADelayAnUnloggedTableAndAReloadedTag() throws IOException {
-    NodeId late = CLUSTER.ground().standby(_ -> true);
+    NodeId late = CLUSTER.testbed().standby(_ -> true);
     Path file =
         cluster.plan().nodes().stream()
             .filter(n -> n.id().equals(late))
@@ -124,7 +124,7 @@ class HostFileIT {
   void aFailoverWorksAlthoughOnlyThePrimaryAllowsMoreConnections() {
     NodeId primary = cluster.primary();
     var _ = cluster.server(primary).sql("alter system set max_connections = 90");
-    moveTo(CLUSTER.ground().standby(_ -> true));
+    moveTo(CLUSTER.testbed().standby(_ -> true));
     moveTo(primary);
     awaitFindings(
         findings -> findings.stream().anyMatch(f -> f.getName().equals("max_connections")));

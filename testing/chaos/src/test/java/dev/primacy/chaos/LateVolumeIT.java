@@ -59,7 +59,9 @@ class LateVolumeIT {
     }
   }
 
-  /** Without their state files, the agents vouch for no commit, so no node could be primary. */
+  /**
+   * Without their state files, the agents are evidence for no commit, so no node could be primary.
+   */
   @Test
   void afterAPowerCutOfAllHostsEveryAgentFindsItsStateFile() throws IOException {
     List<PlannedNode> nodes = cluster.plan().nodes();
@@ -84,7 +86,7 @@ class LateVolumeIT {
 
   @Test
   void aStandbyWhoseDataAreMissingForAMomentIsNotMadeAnew() throws IOException {
-    PlannedNode standby = planned(CLUSTER.ground().standby(_ -> true).name());
+    PlannedNode standby = planned(CLUSTER.testbed().standby(_ -> true).name());
     Object before = Files.getAttribute(standby.dataDir(), "unix:ino");
     cluster.killHost(standby.id());
     Files.move(standby.dataDir(), hidden(standby));

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.OperationRecord;
-import dev.primacy.chaos.ClusterUnderTest.Cure;
+import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.HostNetworkNamespaces.Direction;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
@@ -40,7 +40,7 @@ class LeaseIT {
     try (GluedWriters glued = GluedWriters.at(cluster.server(old))) {
       await().atMost(RealCluster.SOON).until(() -> glued.acknowledged().size() > SOME_ROWS);
       long cut = System.nanoTime();
-      Cure cure = CLUSTER.ground().partition(old, Direction.BOTH);
+      Repair repair = CLUSTER.testbed().partition(old, Direction.BOTH);
       SortedSet<Integer> late;
       try {
         await()
@@ -55,7 +55,7 @@ class LeaseIT {
         System.out.printf("another one in charge after %d ms%n", (chosen - cut) / 1_000_000);
         assertThat(Duration.ofNanos(chosen - cut)).isGreaterThan(SHORTEST);
       } finally {
-        cure.apply();
+        repair.apply();
       }
       var operation = CLUSTER.operation();
       assertThat(RealCluster.fences(operation))
@@ -84,8 +84,10 @@ class LeaseIT {
     AcknowledgedWriter writer = CLUSTER.startWriter();
     NodePostgres server = cluster.server(cluster.primary());
     long lost = System.nanoTime();
-    Cure cure =
-        CLUSTER.ground().killManagers(cluster.plan().managers().stream().map(m -> m.id()).toList());
+    Repair repair =
+        CLUSTER
+            .testbed()
+            .killManagers(cluster.plan().managers().stream().map(m -> m.id()).toList());
     try {
       await()
           .pollInterval(Duration.ofMillis(20))
@@ -95,7 +97,7 @@ class LeaseIT {
       System.out.printf("ended after %d ms without managers%n", lasted.toMillis());
       assertThat(lasted).isBetween(SHORTEST, LEASE.plusSeconds(2));
     } finally {
-      cure.apply();
+      repair.apply();
     }
     CLUSTER.requireAllRows(writer);
   }

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.Verdict;
-import dev.primacy.chaos.ClusterUnderTest.Cure;
+import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.HostNetworkNamespaces.Direction;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
@@ -58,17 +58,17 @@ class LostPrimaryIT {
   @Test
   void cutOffItAcknowledgesNothingToItsOwnHost() {
     assertThatNothingIsAcknowledgedAfterTheChoice(
-        Verdict.VERDICT_UNREACHABLE, old -> CLUSTER.ground().partition(old, Direction.BOTH));
+        Verdict.VERDICT_UNREACHABLE, old -> CLUSTER.testbed().partition(old, Direction.BOTH));
   }
 
   @Test
   void frozenItAcknowledgesNothingWhenItThaws() {
     assertThatNothingIsAcknowledgedAfterTheChoice(
-        Verdict.VERDICT_FROZEN, old -> CLUSTER.ground().freeze(old));
+        Verdict.VERDICT_FROZEN, old -> CLUSTER.testbed().freeze(old));
   }
 
   private void assertThatNothingIsAcknowledgedAfterTheChoice(
-      Verdict verdict, Function<NodeId, Cure> fault) {
+      Verdict verdict, Function<NodeId, Repair> fault) {
     LocalCluster cluster = CLUSTER.cluster();
     NodeId old = cluster.primary();
     NodePostgres oldServer = cluster.server(old);
@@ -76,7 +76,7 @@ class LostPrimaryIT {
         GluedWriters glued = GluedWriters.at(oldServer)) {
       await().atMost(RealCluster.SOON).until(() -> glued.acknowledged().size() > SOME_ROWS);
       SortedSet<Integer> late;
-      Cure cure = fault.apply(old);
+      Repair repair = fault.apply(old);
       try {
         await().atMost(RealCluster.SOON).until(() -> !cluster.primary().equals(old));
         long afterTheChoice = System.nanoTime();
@@ -88,7 +88,7 @@ class LostPrimaryIT {
         assertThat(RealCluster.fences(CLUSTER.operation()))
             .containsExactly(FencingEvidenceKind.FENCING_EVIDENCE_KIND_QUORUM_DETACHED);
       } finally {
-        cure.apply();
+        repair.apply();
       }
       assertThat(CLUSTER.awaitSteady().getPrimary()).isNotEqualTo(old.name());
       SortedSet<Integer> promised = glued.acknowledged();
@@ -121,23 +121,23 @@ class LostPrimaryIT {
             server
                 .sql("select pg_current_wal_lsn() - '%s'::pg_lsn > 20e6".formatted(before))
                 .equals("t"));
-    Cure cure = CLUSTER.ground().freeze(old);
+    Repair repair = CLUSTER.testbed().freeze(old);
     try {
       await().atMost(RealCluster.SOON).until(() -> !cluster.primary().equals(old));
     } finally {
-      cure.apply();
+      repair.apply();
     }
   }
 
   /** A standby that stood still reads only now what the primary sent before it was lost. */
   @Test
-  void whatAStandbyReadsTooLateIsNoSignOfLife() {
-    ClusterUnderTest ground = CLUSTER.ground();
+  void whatAStandbyReadsTooLateDoesNotShowThatThePrimaryRuns() {
+    ClusterUnderTest testbed = CLUSTER.testbed();
     NodeId old = CLUSTER.primary();
-    Cure thaw = ground.freeze(ground.standby(_ -> true));
+    Repair thaw = testbed.freeze(testbed.standby(_ -> true));
     int before = writer.count();
     await().atMost(RealCluster.SOON).until(() -> writer.count() > before + SOME_ROWS);
-    Cure heal = ground.partition(old, Direction.BOTH);
+    Repair heal = testbed.partition(old, Direction.BOTH);
     thaw.apply();
     try {
       await().atMost(RealCluster.SOON).until(() -> !CLUSTER.cluster().primary().equals(old));

@@ -107,7 +107,7 @@ class MovedManagersIT {
   }
 
   private static long timesInLog(PlannedManager manager) throws IOException {
-    return Files.readAllLines(manager.log()).stream()
+    return Files.readAllLines(manager.logFile()).stream()
         .filter(line -> line.contains("takes no part in the group of"))
         .filter(line -> line.contains(manager.id() + " was removed from the group"))
         .count();
@@ -136,7 +136,7 @@ class MovedManagersIT {
           .atMost(RealCluster.WELL_AGAIN)
           .until(() -> {
             StatusResponse status =
-                client.operator(operator -> operator.status(StatusRequest.getDefaultInstance()));
+                client.query(operator -> operator.status(StatusRequest.getDefaultInstance()));
             return status.getClustersCount() == 1 && status.getClusters(0).getFailoverPossible();
           });
     }

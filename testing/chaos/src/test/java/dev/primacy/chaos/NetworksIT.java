@@ -1,9 +1,9 @@
 package dev.primacy.chaos;
 
-import dev.primacy.chaos.bench.BenchmarkReport;
-import dev.primacy.chaos.bench.MachineInfo;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.chaos.bench.BenchmarkReport;
+import dev.primacy.chaos.bench.MachineInfo;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
@@ -30,7 +30,7 @@ class NetworksIT {
       names = {"POWER_LOST", "POWER_LOST_WITH_LEADER", "PARTITION_INBOUND", "PARTITION_OUTBOUND"})
   void aPrimaryThatNobodyHearsIsReplacedByDetachingItsStandbys(FaultScenario scenario)
       throws SQLException {
-    try (Trial trial = Trial.prepare(CLUSTER.ground())) {
+    try (Trial trial = Trial.prepare(CLUSTER.testbed())) {
       trial.arrange(scenario);
 
       Trial.Result result = trial.run(scenario);

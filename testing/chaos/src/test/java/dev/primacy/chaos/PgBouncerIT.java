@@ -93,7 +93,7 @@ class PgBouncerIT {
     int switchovers = Integer.getInteger("switchovers", 2);
     for (int i = 0; i < switchovers; i++) {
       long before = PAUSE.matcher(said()).results().count();
-      cluster.switchover(CLUSTER.ground().standby(_ -> true));
+      cluster.switchover(CLUSTER.testbed().standby(_ -> true));
       // Asking the managers again and again would lengthen the pause on a small machine.
       await()
           .atMost(RealCluster.SOON)
@@ -136,7 +136,7 @@ class PgBouncerIT {
       execute(slow, "commit");
       write(session);
 
-      assertThat(cluster.wouldSwitchover(CLUSTER.ground().standby(_ -> true)).getWarningsList())
+      assertThat(cluster.wouldSwitchover(CLUSTER.testbed().standby(_ -> true)).getWarningsList())
           .anyMatch(warning -> warning.getFound().contains("sessions is in session mode"));
       assertThat(switchOver().getOutcome()).isEqualTo(Outcome.OUTCOME_CONFIRMED);
       write(slow);
@@ -212,11 +212,11 @@ class PgBouncerIT {
   void noClientStaysPausedIfTheAdapterAndAllManagersEnd() throws SQLException {
     try (Connection slow = connect("shop")) {
       execute(slow, "begin");
-      cluster.switchover(CLUSTER.ground().standby(_ -> true));
+      cluster.switchover(CLUSTER.testbed().standby(_ -> true));
       bouncer.awaitOutput("PAUSE 'shop'");
-      ClusterUnderTest.Cure managers =
+      ClusterUnderTest.Repair managers =
           CLUSTER
-              .ground()
+              .testbed()
               .killManagers(cluster.plan().managers().stream().map(m -> m.id()).toList());
       adapter.kill();
       execute(slow, "commit");
@@ -228,7 +228,7 @@ class PgBouncerIT {
 
   private OperationRecord switchOver() {
     long last = CLUSTER.operation().getId();
-    cluster.switchover(CLUSTER.ground().standby(_ -> true));
+    cluster.switchover(CLUSTER.testbed().standby(_ -> true));
     return await()
         .atMost(RealCluster.SOON)
         .until(

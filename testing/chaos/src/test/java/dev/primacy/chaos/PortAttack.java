@@ -34,7 +34,7 @@ final class PortAttack implements AutoCloseable {
   private static final long FIRST_PACE = 1_000_000;
   private static final long PACE = 20_000_000;
 
-  private final List<Thread> strangers = new ArrayList<>();
+  private final List<Thread> foreignStandbys = new ArrayList<>();
   private volatile boolean ended;
 
   private PortAttack() {}
@@ -44,7 +44,8 @@ final class PortAttack implements AutoCloseable {
     Stream.concat(
             plan.managers().stream().flatMap(m -> Stream.of(m.api(), m.raft(), m.http())),
             plan.nodes().stream().map(LocalClusterLayout.PlannedNode::http))
-        .forEach(port -> attack.strangers.add(Thread.startVirtualThread(() -> attack.run(port))));
+        .forEach(
+            port -> attack.foreignStandbys.add(Thread.startVirtualThread(() -> attack.run(port))));
     return attack;
   }
 

@@ -80,11 +80,11 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   private final int maxFailovers;
   private final boolean hasTls;
   private final Basement basement;
-  private Optional<ClusterUnderTest> ground = Optional.empty();
+  private Optional<ClusterUnderTest> testbed = Optional.empty();
   private int failures;
 
   private RealCluster(int nodes, boolean async, boolean onNetworks, Basement basement) {
-    this(nodes, async, onNetworks, LocalClusterLayout.Wish.ANY_NUMBER, false, basement);
+    this(nodes, async, onNetworks, LocalClusterLayout.Spec.ANY_NUMBER, false, basement);
   }
 
   private RealCluster(
@@ -115,7 +115,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   /** All on loopback, with certificates for every connection. */
   static RealCluster withTls(int nodes) {
     return new RealCluster(
-        nodes, false, false, LocalClusterLayout.Wish.ANY_NUMBER, true, Basement.NONE);
+        nodes, false, false, LocalClusterLayout.Spec.ANY_NUMBER, true, Basement.NONE);
   }
 
   static RealCluster on(Basement basement, int nodes) {
@@ -129,7 +129,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
 
   @Override
   public void beforeAll(ExtensionContext context) throws IOException {
-    if (ground.isPresent()) {
+    if (testbed.isPresent()) {
       awaitAllWell();
       return;
     }
@@ -145,10 +145,10 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
       assertThat(OwnNetwork.enter()).as("a network namespace").isTrue();
     }
     Path directory = newDirectory();
-    ground =
+    testbed =
         Optional.of(
             ClusterUnderTest.prepare(
-                new LocalClusterLayout.Wish(
+                new LocalClusterLayout.Spec(
                     directory,
                     programs.orElseThrow(),
                     OsUser.forCaller(),
@@ -206,23 +206,23 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   }
 
   private void stop() {
-    ground.ifPresent(running -> {
+    testbed.ifPresent(running -> {
       running.close();
       basement.remove();
       if (failures == 0) {
         running.cluster().removeFiles(); // otherwise the logs are wanted
       }
     });
-    ground = Optional.empty();
+    testbed = Optional.empty();
     failures = 0;
   }
 
-  ClusterUnderTest ground() {
-    return ground.orElseThrow();
+  ClusterUnderTest testbed() {
+    return testbed.orElseThrow();
   }
 
   LocalCluster cluster() {
-    return ground().cluster();
+    return testbed().cluster();
   }
 
   /** Waits until all is well, and begins to write. */

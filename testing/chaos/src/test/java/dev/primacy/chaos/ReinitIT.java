@@ -23,7 +23,7 @@ class ReinitIT {
   void aSynchronousStandbyIsClonedAndNoCommitWaits() throws SQLException, IOException {
     LocalCluster cluster = CLUSTER.cluster();
     AcknowledgedWriter writer = CLUSTER.startPatientWriter();
-    NodeId standby = CLUSTER.ground().standby(_ -> true);
+    NodeId standby = CLUSTER.testbed().standby(_ -> true);
     Path data =
         cluster.plan().nodes().stream()
             .filter(node -> node.id().equals(standby))

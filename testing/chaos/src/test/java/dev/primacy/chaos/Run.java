@@ -2,8 +2,8 @@ package dev.primacy.chaos;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.Main;
+import dev.primacy.cli.command.CommandContext;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.StartupCacheTraining;
 import java.io.ByteArrayOutputStream;

@@ -1,8 +1,8 @@
 package dev.primacy.chaos;
 
-import dev.primacy.chaos.bench.TopologyBench;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.chaos.bench.TopologyBench;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,7 +20,7 @@ class SaturationIT {
     assertThat(
             CommandLine.populateCommand(
                     new TopologyBench(), "--subscribers=4200", "--trials=1", "--lose-host")
-                .measure(CLUSTER.ground()))
+                .measure(CLUSTER.testbed()))
         .isTrue();
   }
 }

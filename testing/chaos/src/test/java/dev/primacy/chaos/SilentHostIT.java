@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
-import dev.primacy.chaos.ClusterUnderTest.Cure;
+import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
@@ -31,7 +31,7 @@ class SilentHostIT {
     NodeId old = CLUSTER.primary();
     try (OtherProgram psql = OtherProgram.start(CLUSTER.cluster(), "psql", dsn, "-c", longQuery)) {
       psql.awaitOutput("begun");
-      Cure cure = CLUSTER.ground().cutPower(old);
+      Repair repair = CLUSTER.testbed().cutPower(old);
       try {
         psql.awaitOutput("timed out");
         await().atMost(RealCluster.SOON).until(() -> !CLUSTER.primary().equals(old));
@@ -41,7 +41,7 @@ class SilentHostIT {
                     .awaitSuccess())
             .contains(addressOfPrimary().host());
       } finally {
-        cure.apply();
+        repair.apply();
       }
     }
     var _ = CLUSTER.awaitSteady();
@@ -53,7 +53,7 @@ class SilentHostIT {
     NodeId old = CLUSTER.primary();
     try (AcknowledgedWriter writer = AcknowledgedWriter.start(dsn, Duration.ofMillis(20))) {
       assertThat(writer.awaitMore(1, RealCluster.SOON)).isTrue();
-      Cure cure = CLUSTER.ground().freeze(old);
+      Repair repair = CLUSTER.testbed().freeze(old);
       try {
         await().atMost(RealCluster.SOON).until(() -> !CLUSTER.primary().equals(old));
         assertThat(writer.awaitMore(1, RealCluster.SOON)).isTrue();
@@ -66,7 +66,7 @@ class SilentHostIT {
             .ignoreExceptionsInstanceOf(SQLException.class)
             .untilAsserted(() -> DriverManager.getConnection(dsn.jdbc()).close());
       } finally {
-        cure.apply();
+        repair.apply();
       }
     }
     var _ = CLUSTER.awaitSteady();

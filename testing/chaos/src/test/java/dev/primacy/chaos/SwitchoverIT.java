@@ -45,7 +45,7 @@ class SwitchoverIT {
     cluster = CLUSTER.cluster();
     writer = CLUSTER.startPatientWriter();
     old = cluster.primary();
-    next = CLUSTER.ground().standby(_ -> true);
+    next = CLUSTER.testbed().standby(_ -> true);
   }
 
   @AfterEach
@@ -69,7 +69,7 @@ class SwitchoverIT {
 
   @Test
   void theNextLeaderOfTheManagersFinishesIt() {
-    ManagerId leader = CLUSTER.ground().leader();
+    ManagerId leader = CLUSTER.testbed().leader();
     cluster.switchover(next);
     cluster.killManager(leader);
     assertThat(writer.awaitGap(0, SOON)).isPresent();

@@ -1,13 +1,13 @@
 package dev.primacy.chaos;
 
-import dev.primacy.chaos.bench.TopologyBench;
-import dev.primacy.chaos.bench.ClientsBench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.certificates.PrivateCa;
+import dev.primacy.chaos.bench.ClientsBench;
+import dev.primacy.chaos.bench.TopologyBench;
 import dev.primacy.client.PrimacyDataSource;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
@@ -76,7 +76,7 @@ class TlsIT {
         .untilAsserted(() ->
             assertThat(String.join("\n", Run.of(cluster, "status").out()))
                 .contains("manager m2 expired 2 days ago", "agent demo/n3 expired 2 days ago"));
-    ManagerId leader = CLUSTER.ground().leader();
+    ManagerId leader = CLUSTER.testbed().leader();
     cluster.killManager(leader); // all connections to it begin anew
     cluster.startManager(leader);
     cluster.awaitManagers(RealCluster.WELL_AGAIN);
@@ -121,7 +121,7 @@ class TlsIT {
   void subscribersWithACertificateLearnOfANewPrimary() throws IOException {
     assertThat(
             CommandLine.populateCommand(new TopologyBench(), "--subscribers=100", "--trials=1")
-                .measure(CLUSTER.ground()))
+                .measure(CLUSTER.testbed()))
         .isTrue();
   }
 
@@ -178,7 +178,7 @@ class TlsIT {
   private static long logged(LocalCluster cluster) throws IOException {
     long length = 0;
     for (var manager : cluster.plan().managers()) {
-      length += Files.size(manager.log());
+      length += Files.size(manager.logFile());
     }
     return length;
   }
@@ -192,7 +192,7 @@ class TlsIT {
     try (SecretSearch search = SecretSearch.of(Set.of("planted-", key))) {
       var _ = CLUSTER.awaitSteady();
       Files.writeString(password, "planted-1'\\\"$(id)\n");
-      NodeId standby = CLUSTER.ground().standby(_ -> true);
+      NodeId standby = CLUSTER.testbed().standby(_ -> true);
       PlannedNode host = cluster.plan().node(standby);
       Path mark = Files.writeString(host.dataDir().resolve("of-the-old-data"), "");
       cluster.reinit(standby);

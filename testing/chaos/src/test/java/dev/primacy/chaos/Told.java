@@ -62,7 +62,7 @@ final class Told implements AutoCloseable {
     try (ManagerClient one = new ManagerClient(List.of(manager.api()), ANSWER)) {
       while (isAsking) {
         try {
-          answered(one.operator(o -> o.status(StatusRequest.getDefaultInstance())));
+          answered(one.query(o -> o.status(StatusRequest.getDefaultInstance())));
         } catch (CommandFailure e) {
           // It is cut off, or has no leader just now.
         }

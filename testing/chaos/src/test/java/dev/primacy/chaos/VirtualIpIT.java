@@ -1,9 +1,9 @@
 package dev.primacy.chaos;
 
-import dev.primacy.chaos.bench.OneClusterBench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.chaos.bench.OneClusterBench;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalCluster;
@@ -61,15 +61,15 @@ class VirtualIpIT {
     }
     long _ = OneClusterBench.awaitWell(cluster);
 
-    NodeId second = CLUSTER.ground().standby(_ -> true);
+    NodeId second = CLUSTER.testbed().standby(_ -> true);
     cluster.switchover(second);
     awaitOnlyHolder(second);
     write(second);
     long _ = OneClusterBench.awaitWell(cluster);
 
     // No message tells this host of its successor.
-    ClusterUnderTest.Cure cure =
-        CLUSTER.ground().partition(second, HostNetworkNamespaces.Direction.OTHER_HOSTS);
+    ClusterUnderTest.Repair repair =
+        CLUSTER.testbed().partition(second, HostNetworkNamespaces.Direction.OTHER_HOSTS);
     try {
       NodeId third =
           await().atMost(RealCluster.SOON).until(cluster::primary, now -> !now.equals(second));
@@ -83,7 +83,7 @@ class VirtualIpIT {
                   .toString()
                   .contains("neither managers nor standbys"));
     } finally {
-      cure.apply();
+      repair.apply();
     }
   }
 

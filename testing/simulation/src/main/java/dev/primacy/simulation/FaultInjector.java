@@ -1,22 +1,22 @@
 package dev.primacy.simulation;
 
-import dev.primacy.simulation.scenario.SimulatedFault;
-import dev.primacy.simulation.scenario.Scenario;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
-import dev.primacy.core.evidence.EpochCause;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.core.order.Order;
-import dev.primacy.simulation.engine.Dice;
+import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedHost.ManualOperations;
 import dev.primacy.simulation.postgres.SimulatedReplayBlockReason;
+import dev.primacy.simulation.scenario.Scenario;
+import dev.primacy.simulation.scenario.SimulatedFault;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -28,12 +28,12 @@ import java.util.TreeMap;
 final class FaultInjector {
 
   private final World world;
-  private final Dice dice;
+  private final SeededRandom random;
   private final SimulatedOperator operator;
-  private final SortedMap<Long, Runnable> cures = new TreeMap<>();
+  private final SortedMap<Long, Runnable> repairs = new TreeMap<>();
   private final SortedMap<NodeId, AgentMemory> savedMemories = new TreeMap<>();
   private final Set<NodeId> restored = new HashSet<>();
-  private final Set<String> usurped = new HashSet<>();
+  private final Set<String> takenGrantNames = new HashSet<>();
   private long numbers;
   private int destroyed;
   private int lostHosts;
@@ -41,21 +41,21 @@ final class FaultInjector {
 
   FaultInjector(World world) {
     this.world = world;
-    this.dice = world.dice();
+    this.random = world.random();
     this.operator = new SimulatedOperator(world);
   }
 
-  void cureAll() {
-    List.copyOf(cures.values()).forEach(Runnable::run);
-    cures.clear();
+  void repairAll() {
+    List.copyOf(repairs.values()).forEach(Runnable::run);
+    repairs.clear();
   }
 
   boolean hasDestroyed() {
     return destroyed > 0;
   }
 
-  boolean wasUsurped(SyncStandbyGrant grant) {
-    return usurped.contains(grant.applicationName());
+  boolean wasNameTaken(SyncStandbyGrant grant) {
+    return takenGrantNames.contains(grant.applicationName());
   }
 
   void inject(SimulatedFault fault, SimulatedAgent agent) {
@@ -75,9 +75,9 @@ final class FaultInjector {
       case FREEZE_SERVER -> during(host::freeze, host::thaw);
       case FREEZE_BEYOND_SIGNALS -> during(host::freezeBeyondSignals, host::thaw);
       case OVERLOAD_SERVER -> {
-        SimulatedHost.Door door =
-            dice.oneOf(List.of(SimulatedHost.Door.FULL, SimulatedHost.Door.MUTE));
-        during(() -> host.door(door), () -> host.door(SimulatedHost.Door.OPEN));
+        SimulatedHost.PortState portState =
+            random.oneOf(List.of(SimulatedHost.PortState.FULL, SimulatedHost.PortState.MUTE));
+        during(() -> host.portState(portState), () -> host.portState(SimulatedHost.PortState.OPEN));
       }
       case BLOCK_REPLAY ->
           during(
@@ -98,14 +98,14 @@ final class FaultInjector {
       case REMOVE_NODE -> operator.remove();
       case LOSE_HOST -> lose(agent);
       case FREEZE_HOST -> during(() -> agent.freezeHost(true), () -> agent.freezeHost(false));
-      case LOSE_STATE_FILE -> destroy(agent, () -> agent.stateFile(AgentMemory.NEWBORN));
+      case LOSE_STATE_FILE -> destroy(agent, () -> agent.stateFile(AgentMemory.UNENROLLED));
       case WIPE_DATA -> destroy(agent, host::wipe);
       case REPLACE_HOST ->
           destroy(
               agent,
               () -> {
                 host.wipe();
-                agent.stateFile(AgentMemory.NEWBORN);
+                agent.stateFile(AgentMemory.UNENROLLED);
               });
       case RESTORE_HOST -> restore(agent, true);
       case RESTORE_AFTER_OUTAGE -> restoreAfterOutage(agent);
@@ -117,7 +117,7 @@ final class FaultInjector {
             () -> world.network().shutPort(node, false));
       }
       case CUT_ONE_WAY, CUT_NODE, CUT_FROM_MANAGERS -> cut(fault, agent.node().name());
-      case CRASH_MANAGER, LOSE_MANAGER, FREEZE_MANAGER, CHANGE_LEADER -> upset(fault);
+      case CRASH_MANAGER, LOSE_MANAGER, FREEZE_MANAGER, CHANGE_LEADER -> failManager(fault);
       case LOSE_MANAGERS -> new SimulatedManagerDirectoryLoss(world).begin();
       case FALSE_SUSPICION -> suspect();
       case SWITCHOVER -> operator.move();
@@ -125,7 +125,7 @@ final class FaultInjector {
       case STRAY_ORDER -> {
         List<Order> past = world.pastOrders(agent.node());
         if (!past.isEmpty()) {
-          agent.receiveAgain(dice.oneOf(past));
+          agent.receiveAgain(random.oneOf(past));
         }
       }
       case PROMOTE_BY_HAND -> {
@@ -137,18 +137,18 @@ final class FaultInjector {
     }
   }
 
-  private void during(Runnable begin, Runnable cure) {
+  private void during(Runnable begin, Runnable repair) {
     begin.run();
     long number = ++numbers;
-    cures.put(number, cure);
+    repairs.put(number, repair);
     world
         .clock()
         .after(
-            dice.mostly(world.scenario().longestFault() / 8, world.scenario().longestFault()),
+            random.mostly(world.scenario().longestFault() / 8, world.scenario().longestFault()),
             () -> {
-              if (cures.remove(number) != null) {
+              if (repairs.remove(number) != null) {
                 world.trace().say(() -> "cure");
-                cure.run();
+                repair.run();
               }
             });
   }
@@ -158,7 +158,7 @@ final class FaultInjector {
     during(
         () -> power(agent, false),
         () -> {
-          agent.host().byHand().mountAfter(dice.between(1, patience / 2));
+          agent.host().byHand().mountAfter(random.between(1, patience / 2));
           power(agent, true);
         });
   }
@@ -166,12 +166,12 @@ final class FaultInjector {
   private void streamAsStandby() {
     ClusterState state = world.raft().state();
     if (state.operation() instanceof Operation.Steady) {
-      Reign reign = state.reigns().getLast();
-      List<SyncStandbyGrant> grants = reign.newestRule().rule().syncStandbys();
+      PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
+      List<SyncStandbyGrant> grants = primaryEpoch.newestRule().rule().syncStandbys();
       if (!grants.isEmpty()) {
-        String name = dice.oneOf(grants).applicationName();
-        usurped.add(name);
-        ManualOperations person = world.host(reign.primary()).byHand();
+        String name = random.oneOf(grants).applicationName();
+        takenGrantNames.add(name);
+        ManualOperations person = world.host(primaryEpoch.primary()).byHand();
         during(() -> person.streamAs(name), () -> person.endStream(name));
       }
     }
@@ -215,13 +215,13 @@ final class FaultInjector {
       destroyed++;
       agent.crash();
       destruction.run();
-      world.clock().after(dice.between(1000, 50_000), agent::start);
+      world.clock().after(random.between(1000, 50_000), agent::start);
     }
   }
 
   /** Restores the last backup, or makes a new one; both happen equally often. */
   private void restore(SimulatedAgent agent, boolean stateFileToo) {
-    if (!savedMemories.containsKey(agent.node()) || dice.chance(0.5)) {
+    if (!savedMemories.containsKey(agent.node()) || random.chance(0.5)) {
       backUp(agent);
       return;
     }
@@ -270,8 +270,8 @@ final class FaultInjector {
   private void cut(SimulatedFault fault, String node) {
     List<String> others = others(node, fault != SimulatedFault.CUT_FROM_MANAGERS);
     boolean all = fault != SimulatedFault.CUT_ONE_WAY;
-    boolean inwards = dice.chance(0.5);
-    List<String> cut = all ? others : List.of(dice.oneOf(others));
+    boolean inwards = random.chance(0.5);
+    List<String> cut = all ? others : List.of(random.oneOf(others));
     during(
         () -> cut.forEach(o -> link(node, o, all, inwards, true)),
         () -> cut.forEach(o -> link(node, o, all, inwards, false)));
@@ -294,8 +294,8 @@ final class FaultInjector {
     }
   }
 
-  private void upset(SimulatedFault fault) {
-    SimulatedManager manager = dice.oneOf(world.managers());
+  private void failManager(SimulatedFault fault) {
+    SimulatedManager manager = random.oneOf(world.managers());
     boolean mayLose = (lostManagers + 1) * 2 < world.managers().size();
     if (fault == SimulatedFault.CHANGE_LEADER) {
       world.raft().elect(manager);
@@ -320,7 +320,7 @@ final class FaultInjector {
             || state.operation() instanceof Operation.Bootstrapping);
     if (founded) {
       EpochCause cause =
-          new EpochCause(state.reigns().getLast().primary(), Verdict.SUSPECTED, List.of());
+          new EpochCause(state.primaryEpochs().getLast().primary(), Verdict.SUSPECTED, List.of());
       world
           .raft()
           .inject(

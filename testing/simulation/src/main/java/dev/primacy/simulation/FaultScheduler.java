@@ -1,35 +1,35 @@
 package dev.primacy.simulation;
 
-import dev.primacy.simulation.scenario.SimulatedFault;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.durability.SyncStandbyGrant;
-import dev.primacy.simulation.engine.Dice;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.simulation.engine.SeededRandom;
+import dev.primacy.simulation.scenario.SimulatedFault;
 import java.util.List;
 
 /** Decides when a simulated fault occurs, which one, and on which node. */
 final class FaultScheduler {
 
   private final World world;
-  private final Dice dice;
+  private final SeededRandom random;
   private final FaultInjector injector;
-  private boolean stormy;
+  private boolean injectsFaults;
 
   FaultScheduler(World world) {
     this.world = world;
-    this.dice = world.dice();
+    this.random = world.random();
     this.injector = new FaultInjector(world);
   }
 
-  void storm() {
-    stormy = true;
+  void startFaults() {
+    injectsFaults = true;
     next();
   }
 
   /** Ends all faults, except permanent losses. */
   void calm() {
-    stormy = false;
-    injector.cureAll();
+    injectsFaults = false;
+    injector.repairAll();
   }
 
   /**
@@ -40,14 +40,14 @@ final class FaultScheduler {
   }
 
   /** Whether another program has streamed under the name of this grant. */
-  boolean wasUsurped(SyncStandbyGrant grant) {
-    return injector.wasUsurped(grant);
+  boolean wasNameTaken(SyncStandbyGrant grant) {
+    return injector.wasNameTaken(grant);
   }
 
   /** Called after each change of the log. Sometimes injects a fault right after it. */
   void appended() {
-    if (isAmbush()) {
-      world.clock().after(dice.between(1, 30_000), () -> strike(victim()));
+    if (isTargeted()) {
+      world.clock().after(random.between(1, 30_000), () -> strike(victim()));
     }
   }
 
@@ -56,23 +56,23 @@ final class FaultScheduler {
    * during it.
    */
   void working(NodeId node) {
-    if (isAmbush()) {
+    if (isTargeted()) {
       long steps = world.scenario().pace().step() + world.scenario().fsync();
-      world.clock().after(dice.between(1, steps * 4), () -> strike(node));
+      world.clock().after(random.between(1, steps * 4), () -> strike(node));
     }
   }
 
-  private boolean isAmbush() {
-    return stormy && dice.chance(world.scenario().ambush());
+  private boolean isTargeted() {
+    return injectsFaults && random.chance(world.scenario().targetedFaultChance());
   }
 
   private void next() {
     world
         .clock()
         .after(
-            dice.between(1, world.scenario().calamity() * 2),
+            random.between(1, world.scenario().meanFaultInterval() * 2),
             () -> {
-              if (stormy) {
+              if (injectsFaults) {
                 strike(victim());
                 next();
               }
@@ -80,10 +80,10 @@ final class FaultScheduler {
   }
 
   private void strike(NodeId node) {
-    if (!stormy || world.scenario().faults().isEmpty() || !world.agent(node).isPowered()) {
+    if (!injectsFaults || world.scenario().faults().isEmpty() || !world.agent(node).isPowered()) {
       return;
     }
-    SimulatedFault fault = dice.oneOf(world.scenario().faults());
+    SimulatedFault fault = random.oneOf(world.scenario().faults());
     world.tally().fault();
     world.trace().say(() -> "!! %s %s".formatted(fault, node));
     injector.inject(fault, world.agent(node));
@@ -93,8 +93,8 @@ final class FaultScheduler {
   private NodeId victim() {
     List<NodeId> all = List.copyOf(world.agents().keySet());
     ClusterState state = world.raft().state();
-    return dice.chance(0.5) && !state.reigns().isEmpty()
-        ? state.reigns().getLast().primary()
-        : dice.oneOf(all);
+    return random.chance(0.5) && !state.primaryEpochs().isEmpty()
+        ? state.primaryEpochs().getLast().primary()
+        : random.oneOf(all);
   }
 }

@@ -1,35 +1,35 @@
 package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.evidence.Completeness;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.evidence.FencingEvidence;
-import dev.primacy.core.operation.ForcedFailover;
-import dev.primacy.core.operation.ForcedFailover.Accepted;
-import dev.primacy.core.evidence.Loss;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation;
-import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.cluster.RebuildReason;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.durability.SyncStandbyGrant;
-import dev.primacy.core.wal.Timeline;
-import dev.primacy.core.evidence.Verdict;
-import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.decision.Decision;
 import dev.primacy.core.decision.DecisionMaker;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.evidence.Completeness;
+import dev.primacy.core.evidence.FencingEvidence;
+import dev.primacy.core.evidence.Loss;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.ForcedFailover;
+import dev.primacy.core.operation.ForcedFailover.Accepted;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
 import java.time.Duration;
@@ -143,7 +143,9 @@ public final class Invariants {
     @Override
     public void remembered(NodeId node, AgentMemory before, AgentMemory after) {
       boolean same = after.accepted().generation().equals(before.accepted().generation());
-      if (after.born() && same && after.accepted().epoch().isBefore(before.accepted().epoch())) {
+      if (after.enrolled()
+          && same
+          && after.accepted().epoch().isBefore(before.accepted().epoch())) {
         throw new InvariantViolation(
             getClass(),
             "%s promised %s, then %s"
@@ -179,7 +181,7 @@ public final class Invariants {
       }
       Optional<SimulatedWalRecord> wal = agent.host().wal();
       boolean chosen =
-          world.chronicle().choices().stream()
+          world.history().choices().stream()
               .filter(c -> c.node().equals(agent.node()))
               .filter(c -> c.timeline().equals(promote.timeline()))
               .anyMatch(
@@ -196,11 +198,11 @@ public final class Invariants {
     public void appended(
         World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
       if (command instanceof ReplicatedCommand.Choose c
-          && before.reigns().stream()
+          && before.primaryEpochs().stream()
               .anyMatch(
                   r -> c.choice().fences().stream().noneMatch(f -> f.epoch().equals(r.epoch())))) {
         throw new InvariantViolation(
-            getClass(), "chosen without a fence for every reign: " + c.choice());
+            getClass(), "chosen without a fence for every epoch: " + c.choice());
       }
     }
   }
@@ -250,17 +252,18 @@ public final class Invariants {
   }
 
   /**
-   * I8 and I12: no agent returns to an order below one that it accepted, or from before its birth.
+   * I8 and I12: no agent returns to an order below one that it accepted, or from before its
+   * enrolment.
    */
   static final class OrdersAreObeyedInOrder implements Invariant {
     @Override
     public void remembered(NodeId node, AgentMemory before, AgentMemory after) {
-      boolean old = after.accepted().index() <= after.birth();
-      if (after.born() && old && !(after.goal() instanceof Goal.Enrol)) {
+      boolean old = after.accepted().index() <= after.enrolmentIndex();
+      if (after.enrolled() && old && !(after.goal() instanceof Goal.Enrol)) {
         throw new InvariantViolation(
-            getClass(), "%s obeys, from before its birth, %s".formatted(node, after));
+            getClass(), "%s obeys, from before its enrolment, %s".formatted(node, after));
       }
-      if (before.born() && after.born() && after.accepted().isBefore(before.accepted())) {
+      if (before.enrolled() && after.enrolled() && after.accepted().isBefore(before.accepted())) {
         throw new InvariantViolation(
             getClass(),
             "%s accepted %s, then %s".formatted(node, before.accepted(), after.accepted()));
@@ -346,9 +349,9 @@ public final class Invariants {
         World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
       switch (command) {
         case ReplicatedCommand.Choose _ ->
-            lacks(world.chronicle().choices().getLast().held(), world, "chosen", after);
+            lacks(world.history().choices().getLast().held(), world, "chosen", after);
         case ReplicatedCommand.Confirm _ -> {
-          SimulationHistory.Chosen chosen = world.chronicle().choices().getLast();
+          SimulationHistory.Chosen chosen = world.history().choices().getLast();
           SimulatedHost host = world.host(chosen.node());
           // If the node has lost or restored its data since, its content is no longer what was
           // confirmed.
@@ -377,13 +380,14 @@ public final class Invariants {
     }
 
     private void lacks(BitSet held, World world, String what, ClusterState after) {
-      BitSet missing = (BitSet) world.chronicle().acknowledged().clone();
+      BitSet missing = (BitSet) world.history().acknowledged().clone();
       missing.andNot(held);
       if (!missing.isEmpty()) {
         throw new InvariantViolation(
             getClass(),
             "%s, %s in epoch %s, lacks the acknowledged commits %s"
-                .formatted(after.reigns().getLast().primary(), what, after.epoch(), missing));
+                .formatted(
+                    after.primaryEpochs().getLast().primary(), what, after.epoch(), missing));
       }
     }
   }
@@ -394,7 +398,7 @@ public final class Invariants {
     public void acknowledged(
         World world, SimulatedHost host, SimulatedWalRecord record, long number, boolean promised) {
       Epoch own = ownEpoch(world, host, record);
-      for (SimulationHistory.Chosen later : world.chronicle().choices()) {
+      for (SimulationHistory.Chosen later : world.history().choices()) {
         if (promised && own.isBefore(later.epoch()) && !later.held().get(Math.toIntExact(number))) {
           throw new InvariantViolation(
               getClass(),
@@ -407,8 +411,8 @@ public final class Invariants {
 
   private static Epoch ownEpoch(World world, SimulatedHost host, SimulatedWalRecord record) {
     return world
-        .chronicle()
-        .lastReign(host.id(), record)
+        .history()
+        .lastPrimaryEpoch(host.id(), record)
         .map(SimulationHistory.Chosen::epoch)
         .orElse(Epoch.NONE);
   }
@@ -421,10 +425,10 @@ public final class Invariants {
     public void acknowledged(
         World world, SimulatedHost host, SimulatedWalRecord record, long number, boolean promised) {
       Epoch own = ownEpoch(world, host, record);
-      for (SimulationHistory.Chosen later : world.chronicle().choices()) {
+      for (SimulationHistory.Chosen later : world.history().choices()) {
         if (promised
             && own.isBefore(later.epoch())
-            && later.at() < world.chronicle().writtenAt(number)) {
+            && later.at() < world.history().writtenAt(number)) {
           throw new InvariantViolation(
               getClass(),
               "%s of epoch %s acknowledges commit %d, written after the CHOOSE of epoch %s"
@@ -448,7 +452,7 @@ public final class Invariants {
       }
       for (Completeness proof : c.choice().completeness()) {
         if (proof instanceof Completeness.FloorHeld held) {
-          before.reigns().stream()
+          before.primaryEpochs().stream()
               .filter(r -> r.epoch().equals(held.epoch()))
               .forEach(r -> check(world, r.timeline(), after));
         }
@@ -456,8 +460,8 @@ public final class Invariants {
     }
 
     private void check(World world, Timeline timeline, ClusterState after) {
-      BitSet held = world.chronicle().choices().getLast().held();
-      List<SimulationHistory.Unasked> all = world.chronicle().unasked(timeline);
+      BitSet held = world.history().choices().getLast().held();
+      List<SimulationHistory.Unasked> all = world.history().unasked(timeline);
       Duration unseen =
           after
               .policy()
@@ -486,13 +490,13 @@ public final class Invariants {
     public void appended(
         World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
       if (command instanceof ReplicatedCommand.Choose) {
-        BitSet missing = (BitSet) world.chronicle().read().clone();
-        missing.andNot(world.chronicle().choices().getLast().held());
+        BitSet missing = (BitSet) world.history().read().clone();
+        missing.andNot(world.history().choices().getLast().held());
         if (!missing.isEmpty()) {
           throw new InvariantViolation(
               getClass(),
               "%s, chosen in epoch %s, lacks what was read: %s"
-                  .formatted(after.reigns().getLast().primary(), after.epoch(), missing));
+                  .formatted(after.primaryEpochs().getLast().primary(), after.epoch(), missing));
         }
       }
     }
@@ -530,10 +534,10 @@ public final class Invariants {
         World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
       if (command instanceof ReplicatedCommand.Choose c) {
         checkWord(before, c.choice());
-        BitSet lost = (BitSet) world.chronicle().givenUp().clone();
+        BitSet lost = (BitSet) world.history().givenUp().clone();
         for (Completeness proof : c.choice().completeness()) {
           if (proof instanceof Completeness.LossAccepted loss) {
-            before.reigns().stream()
+            before.primaryEpochs().stream()
                 .filter(r -> r.epoch().equals(loss.epoch()))
                 .forEach(r -> check(world, before, r, c.choice(), loss, lost));
           }
@@ -564,16 +568,21 @@ public final class Invariants {
     private void check(
         World world,
         ClusterState before,
-        Reign reign,
+        PrimaryEpoch primaryEpoch,
         PrimaryChoice choice,
         Completeness.LossAccepted loss,
         BitSet lost) {
-      long shared = reign.written().sharedWith(choice.lineage(), choice.position()).lsn().value();
+      long shared =
+          primaryEpoch
+              .writtenLineage()
+              .sharedWith(choice.lineage(), choice.position())
+              .lsn()
+              .value();
       // Until it has loaded the new rule, a reinstated primary also acknowledges by the rules of
       // its
-      // earlier reign. The reported loss does not include commits of that time that no manager has
+      // earlier epoch. The reported loss does not include commits of that time that no manager has
       // observed.
-      boolean newest = reign.timeline().equals(before.reigns().getLast().timeline());
+      boolean newest = primaryEpoch.timeline().equals(before.primaryEpochs().getLast().timeline());
       long told = 0;
       if (newest && before.operation() instanceof Operation.ChoosingPrimary begun) {
         told =
@@ -584,8 +593,8 @@ public final class Invariants {
       }
       long bytes = 0;
       for (int number : lost.stream().toArray()) {
-        Position at = world.chronicle().positionOf(number);
-        boolean byHand = isOfNoReign(before, at);
+        Position at = world.history().positionOf(number);
+        boolean byHand = isOfNoPrimaryEpoch(before, at);
         // The primary was promoted by hand and wrote on there. What the candidate lacks then counts
         // from the end of its own WAL.
         long kept =
@@ -593,7 +602,7 @@ public final class Invariants {
                 ? choice.position().lsn().value()
                 : shared;
         long seen = Math.max(told, kept + loss.distanceBytes().orElse(0L));
-        if ((byHand || reign.written().contains(at)) && at.lsn().value() > kept) {
+        if ((byHand || primaryEpoch.writtenLineage().contains(at)) && at.lsn().value() > kept) {
           bytes += at.lsn().value() <= seen ? SimulatedWalRecord.BYTES : 0;
           if (newest || at.lsn().value() <= seen) {
             lost.clear(number);
@@ -604,19 +613,20 @@ public final class Invariants {
         throw new InvariantViolation(
             getClass(),
             "%d bytes, seen and acknowledged in epoch %s, are lost; accepted were %d"
-                .formatted(bytes, reign.epoch(), loss.acceptedBytes()));
+                .formatted(bytes, primaryEpoch.epoch(), loss.acceptedBytes()));
       }
     }
 
-    private static boolean isOfNoReign(ClusterState state, Position position) {
-      return state.reigns().stream().noneMatch(r -> r.timeline().equals(position.timeline()));
+    private static boolean isOfNoPrimaryEpoch(ClusterState state, Position position) {
+      return state.primaryEpochs().stream()
+          .noneMatch(r -> r.timeline().equals(position.timeline()));
     }
 
     private void check(World world, ReplicatedCommand.MeasureLoss told, ClusterState after) {
       for (OperationRecord record : after.history()) {
         for (Loss loss : record.losses()) {
           if (record.id() == told.operation() && loss.primary().equals(told.primary())) {
-            long lost = world.chronicle().lostBeyond(loss.timeline(), loss.kept());
+            long lost = world.history().lostBeyond(loss.timeline(), loss.kept());
             if (lost > told.bytes()) {
               throw new InvariantViolation(
                   getClass(), "%d bytes were lost, and %s are told".formatted(lost, loss));
@@ -648,7 +658,7 @@ public final class Invariants {
       }
       for (FencingEvidence fence : choose.choice().fences()) {
         if (fence instanceof FencingEvidence.LeaseExpired) {
-          before.reigns().stream()
+          before.primaryEpochs().stream()
               .filter(r -> r.epoch().equals(fence.epoch()))
               .forEach(r -> {
                 long now = world.clock().micros();
@@ -718,7 +728,7 @@ public final class Invariants {
       Case(World world, ClusterState before, SimulatedManager leader) {
         this(
             world,
-            world.host(before.reigns().getLast().primary()),
+            world.host(before.primaryEpochs().getLast().primary()),
             leader,
             world.clock().micros() - patience(before.policy().times()),
             before.policy().times().grace().toNanos() / 1000);

@@ -1,8 +1,8 @@
 package dev.primacy.simulation;
 
 import dev.primacy.core.observation.ProbeResult;
-import dev.primacy.simulation.engine.Clockwork;
-import dev.primacy.simulation.engine.Dice;
+import dev.primacy.simulation.engine.EventScheduler;
+import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedServerNetwork;
 import java.util.HashMap;
@@ -22,8 +22,8 @@ final class Network implements SimulatedServerNetwork {
 
   private record Way(String from, String to) {}
 
-  private final Clockwork clock;
-  private final Dice dice;
+  private final EventScheduler clock;
+  private final SeededRandom random;
   private final long latency;
   private final double loss;
   private final Map<Way, Integer> cuts = new HashMap<>();
@@ -32,9 +32,9 @@ final class Network implements SimulatedServerNetwork {
   private final SortedSet<String> shutPorts = new TreeSet<>();
   private final Map<String, Long> portsOpenedAt = new HashMap<>();
 
-  Network(Clockwork clock, Dice dice, long latency, double loss) {
+  Network(EventScheduler clock, SeededRandom random, long latency, double loss) {
     this.clock = clock;
-    this.dice = dice;
+    this.random = random;
     this.latency = latency;
     this.loss = loss;
   }
@@ -101,7 +101,7 @@ final class Network implements SimulatedServerNetwork {
 
   /** Sends a message that may be lost, late or out of order. */
   void send(String from, String to, Runnable arrival) {
-    if (isOpen(from, to) && !dice.chance(loss)) {
+    if (isOpen(from, to) && !random.chance(loss)) {
       clock.after(latency(), arrival);
     }
   }
@@ -118,7 +118,7 @@ final class Network implements SimulatedServerNetwork {
 
   @Override
   public long latency() {
-    return dice.mostly(latency, latency * 15);
+    return random.mostly(latency, latency * 15);
   }
 
   /** Time until the result of a connection attempt is known, in microseconds. */

@@ -1,13 +1,13 @@
 package dev.primacy.simulation;
 
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.control.ControllerInput;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.order.Order;
-import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,10 +29,10 @@ final class SimulatedAgent {
   private final SortedMap<String, SimulatedAgentConnection> streams = new TreeMap<>();
   private final StateDisk stateDisk = new StateDisk();
 
-  private AgentMemory stateFile = AgentMemory.NEWBORN;
+  private AgentMemory stateFile = AgentMemory.UNENROLLED;
   private Optional<Lease> leaseFile = Optional.empty();
   private Optional<SimulatedAgentProcess> process = Optional.empty();
-  private long lives;
+  private long incarnations;
   private long wellSince;
   private boolean powered = true;
   private boolean hostFrozen;
@@ -49,7 +49,7 @@ final class SimulatedAgent {
     host.onEnd(() ->
         process.ifPresent(p ->
             p.later(
-                world.dice().between(500, 3000), () -> p.post(new AgentEvent.ServerChanged()))));
+                world.random().between(500, 3000), () -> p.post(new AgentEvent.ServerChanged()))));
   }
 
   // --- its process ---
@@ -59,11 +59,11 @@ final class SimulatedAgent {
       return;
     }
     wellSince = world.clock().micros();
-    SimulatedAgentProcess next = new SimulatedAgentProcess(world, this, clock, ++lives);
+    SimulatedAgentProcess next = new SimulatedAgentProcess(world, this, clock, ++incarnations);
     process = Optional.of(next);
     streams.clear();
     for (SimulatedManager m : world.managers()) {
-      streams.put(m.name(), new SimulatedAgentConnection(world, this, next.life(), m));
+      streams.put(m.name(), new SimulatedAgentConnection(world, this, next.incarnation(), m));
     }
     streams.values().forEach(SimulatedAgentConnection::keep);
     next.start();
@@ -91,8 +91,8 @@ final class SimulatedAgent {
     return process.isPresent();
   }
 
-  boolean isLife(long of) {
-    return process.filter(p -> p.life() == of).isPresent();
+  boolean isIncarnation(long of) {
+    return process.filter(p -> p.incarnation() == of).isPresent();
   }
 
   /** Whether the agent is performing an effect or writing its state file. */
@@ -103,7 +103,7 @@ final class SimulatedAgent {
   /** Whether the same process, with the same memory, has worked since then. */
   boolean isWellSince(long micros) {
     return process.filter(p -> !p.isFrozen()).isPresent()
-        && stateFile.born()
+        && stateFile.enrolled()
         && wellSince <= micros;
   }
 
@@ -186,7 +186,7 @@ final class SimulatedAgent {
   void write(AgentMemory memory) {
     AgentMemory before = stateFile;
     stateFile = memory;
-    if (before.birth() != memory.birth()) {
+    if (before.enrolmentIndex() != memory.enrolmentIndex()) {
       wellSince = world.clock().micros();
     }
     world.remembered(this, before, memory);
@@ -233,14 +233,14 @@ final class SimulatedAgent {
   /** Delivers an order, if the process that opened the connection still runs. */
   void receive(Order order, long connection) {
     process
-        .filter(p -> p.life() == connection)
+        .filter(p -> p.incarnation() == connection)
         .ifPresent(p -> p.post(new AgentEvent.OrderReceived(order)));
   }
 
   /** A manager that knows a leader has answered a report. */
   void managerHeard(long connection) {
     process
-        .filter(p -> p.life() == connection)
+        .filter(p -> p.incarnation() == connection)
         .ifPresent(p -> p.post(new AgentEvent.ManagerHeard()));
   }
 

@@ -2,7 +2,7 @@ package dev.primacy.simulation;
 
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.time.MonoTime;
-import dev.primacy.simulation.engine.Dice;
+import dev.primacy.simulation.engine.SeededRandom;
 
 /**
  * The simulated monotonic clock of one agent's host. It has a random start value and runs slightly
@@ -18,9 +18,9 @@ final class SimulatedAgentClock {
 
   SimulatedAgentClock(World world, NodeId node) {
     this.world = world;
-    Dice dice = new Dice(world.scenario().seed() * 31 + node.name().hashCode());
-    offset = dice.between(-(1L << 40), 1L << 40);
-    rate = 1 + MOST_DRIFT * (dice.between(-1000, 1000) / 1000.0);
+    SeededRandom random = new SeededRandom(world.scenario().seed() * 31 + node.name().hashCode());
+    offset = random.between(-(1L << 40), 1L << 40);
+    rate = 1 + MOST_DRIFT * (random.between(-1000, 1000) / 1000.0);
   }
 
   MonoTime now() {

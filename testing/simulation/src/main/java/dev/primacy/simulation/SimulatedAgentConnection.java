@@ -18,7 +18,7 @@ final class SimulatedAgentConnection {
 
   private final World world;
   private final SimulatedAgent agent;
-  private final long life;
+  private final long incarnation;
   private final SimulatedManager manager;
   private final Deque<Runnable> up = new ArrayDeque<>();
   private final Deque<Runnable> down = new ArrayDeque<>();
@@ -26,36 +26,37 @@ final class SimulatedAgentConnection {
   // A manager that reconnects receives the latest report at once.
   private Optional<AgentReport> latest = Optional.empty();
   private boolean stands;
-  private long managersLife;
+  private long managerIncarnation;
   private long opened;
   private long openedAt;
   private long cutSince = -1;
   private long lastUp;
   private long lastDown;
 
-  SimulatedAgentConnection(World world, SimulatedAgent agent, long life, SimulatedManager manager) {
+  SimulatedAgentConnection(
+      World world, SimulatedAgent agent, long incarnation, SimulatedManager manager) {
     this.world = world;
     this.agent = agent;
-    this.life = life;
+    this.incarnation = incarnation;
     this.manager = manager;
   }
 
   /** Opens and checks the connection regularly, as long as its agent's process lives. */
   void keep() {
-    if (!agent.isLife(life)) {
+    if (!agent.isIncarnation(incarnation)) {
       end();
       return;
     }
     boolean open = world.network().isOpenBothWays(agent.node().name(), manager.name());
     if (!stands && open && manager.runs()) {
       open();
-    } else if (stands && !manager.isLife(managersLife)) {
+    } else if (stands && !manager.isIncarnation(managerIncarnation)) {
       stands = false;
     } else if (stands) {
       watch(open);
     }
     long next = world.scenario().heartbeat();
-    world.clock().after(world.dice().between(next / 4, next), this::keep);
+    world.clock().after(world.random().between(next / 4, next), this::keep);
   }
 
   /**
@@ -71,7 +72,7 @@ final class SimulatedAgentConnection {
   private void open() {
     stands = true;
     openedAt = world.clock().micros();
-    managersLife = manager.life();
+    managerIncarnation = manager.incarnation();
     opened++;
     up.clear();
     down.clear();
@@ -80,7 +81,7 @@ final class SimulatedAgentConnection {
   }
 
   private void watch(boolean open) {
-    boolean lost = world.dice().chance(world.scenario().loss());
+    boolean lost = world.random().chance(world.scenario().loss());
     long now = world.clock().micros();
     cutSince = open ? -1 : cutSince < 0 ? now : cutSince;
     if (lost || (cutSince >= 0 && now - cutSince > world.scenario().keepAlive())) {
@@ -95,13 +96,13 @@ final class SimulatedAgentConnection {
     }
     stands = false;
     cutSince = -1;
-    long of = managersLife;
+    long of = managerIncarnation;
     world
         .clock()
         .after(
             world.network().latency(),
             () -> {
-              if (manager.isLife(of)) {
+              if (manager.isIncarnation(of)) {
                 manager.arrive(new ControllerInput.Connection(agent.node(), false, false));
               }
             });
@@ -118,15 +119,15 @@ final class SimulatedAgentConnection {
     carryUp(() -> {
       manager.arrive(new ControllerInput.Reported(report));
       if (world.raft().knowsLeader(manager)) {
-        down.add(() -> agent.managerHeard(life));
+        down.add(() -> agent.managerHeard(incarnation));
         pumpDown();
       }
     });
   }
 
   void order(Order order) {
-    if (stands && agent.isLife(life)) {
-      down.add(() -> agent.receive(order, life));
+    if (stands && agent.isIncarnation(incarnation)) {
+      down.add(() -> agent.receive(order, incarnation));
       pumpDown();
     }
   }
@@ -144,15 +145,15 @@ final class SimulatedAgentConnection {
     lastDown = pump(down, manager.name(), agent.node().name(), lastDown, this::pumpDown);
   }
 
-  private long pump(Deque<Runnable> lane, String from, String to, long last, Runnable again) {
+  private long pump(Deque<Runnable> queue, String from, String to, long last, Runnable again) {
     long of = opened;
     long at = last;
     if (!world.network().isOpen(from, to)) {
       world.clock().after(world.scenario().heartbeat() / 4, () -> ifStands(of, again));
       return at;
     }
-    while (!lane.isEmpty()) {
-      Runnable message = lane.remove();
+    while (!queue.isEmpty()) {
+      Runnable message = queue.remove();
       at = Math.max(world.clock().micros() + world.network().latency(), at + 1);
       world.clock().after(at - world.clock().micros(), () -> ifStands(of, message));
     }
@@ -160,7 +161,7 @@ final class SimulatedAgentConnection {
   }
 
   private void ifStands(long of, Runnable action) {
-    if (stands && opened == of && manager.isLife(managersLife)) {
+    if (stands && opened == of && manager.isIncarnation(managerIncarnation)) {
       action.run();
     }
   }

@@ -1,6 +1,5 @@
 package dev.primacy.simulation;
 
-import dev.primacy.simulation.scenario.Scenario;
 import static dev.primacy.core.safeguard.Safeguard.STOP_AT_LEASE_EXPIRY;
 
 import dev.primacy.core.cluster.NodeSettings;
@@ -8,16 +7,17 @@ import dev.primacy.core.node.AgentAction;
 import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.node.AgentLoop;
 import dev.primacy.core.node.AgentMemory;
-import dev.primacy.core.order.Lease;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.LongRunningEffects;
 import dev.primacy.core.node.NodeController;
 import dev.primacy.core.node.NodeControllerResult;
+import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.simulation.engine.SimulatedProcess;
 import dev.primacy.simulation.postgres.SimulatedEffectAttempt;
 import dev.primacy.simulation.postgres.SimulatedServer;
+import dev.primacy.simulation.scenario.Scenario;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
@@ -31,7 +31,7 @@ final class SimulatedAgentProcess {
   private final World world;
   private final SimulatedAgent agent;
   private final SimulatedAgentClock clock;
-  private final long life;
+  private final long incarnation;
   private final AgentLoop loop;
   private final SimulatedServer server;
   private final LeaseWatchdog lease;
@@ -49,15 +49,16 @@ final class SimulatedAgentProcess {
   private long wakes;
   private String said = "";
 
-  SimulatedAgentProcess(World world, SimulatedAgent agent, SimulatedAgentClock clock, long life) {
+  SimulatedAgentProcess(
+      World world, SimulatedAgent agent, SimulatedAgentClock clock, long incarnation) {
     this.world = world;
     this.agent = agent;
     this.clock = clock;
-    this.life = life;
+    this.incarnation = incarnation;
     this.server = new SimulatedServer(agent.host());
-    this.seen = server.look();
+    this.seen = server.observe();
     this.process =
-        new SimulatedProcess(world.clock(), world.dice(), world.scenario().pace().step());
+        new SimulatedProcess(world.clock(), world.random(), world.scenario().pace().step());
     this.lease = new LeaseWatchdog(world, agent, clock, process);
     NodeController controller =
         new NodeController(
@@ -65,14 +66,14 @@ final class SimulatedAgentProcess {
             NodeSettings.at(Network.address(agent.node().name())),
             agent.stateFile(),
             agent.leaseFile(),
-            life,
+            incarnation,
             Scenario.DATA_PATIENCE,
             world.scenario().safeguards());
     this.loop = new AgentLoop(controller, world.scenario().agentPace());
   }
 
-  long life() {
-    return life;
+  long incarnation() {
+    return incarnation;
   }
 
   void start() {
@@ -146,7 +147,7 @@ final class SimulatedAgentProcess {
 
   private void carryOut(AgentAction action) {
     switch (action) {
-      case AgentAction.Look _ -> look();
+      case AgentAction.Observe _ -> look();
       case AgentAction.Save(AgentMemory memory) -> save(memory);
       case AgentAction.Perform(LocalEffect next) -> perform(next);
       case AgentAction.GiveUp _ -> givenUp = true;
@@ -161,15 +162,15 @@ final class SimulatedAgentProcess {
     unanswered++;
     long usual =
         agent.looksSlowly() ? world.scenario().heartbeat() : world.scenario().pace().step();
-    long takes = world.dice().mostly(usual, usual * 10);
+    long takes = world.random().mostly(usual, usual * 10);
     long timeout = world.scenario().heartbeat() * 2;
     later(
         Math.min(takes, timeout),
         () -> {
-          seen = takes > timeout ? server.lookInVain() : server.look();
-          AgentEvent answer = new AgentEvent.LookFinished(seen);
-          if (world.dice().chance(0.1)) {
-            later(world.dice().between(1, usual * 10), () -> answer(answer));
+          seen = takes > timeout ? server.observeWithoutAnswer() : server.observe();
+          AgentEvent answer = new AgentEvent.ObservationFinished(seen);
+          if (world.random().chance(0.1)) {
+            later(world.random().between(1, usual * 10), () -> answer(answer));
           } else {
             answer(answer);
           }
@@ -179,11 +180,11 @@ final class SimulatedAgentProcess {
   private void save(AgentMemory memory) {
     unanswered++;
     saving = true;
-    world.weather().working(agent.node());
+    world.faultScheduler().working(agent.node());
     long usual = world.scenario().fsync();
     long now = world.clock().micros();
     // A disk keeps the order of writes, even if the loop does not wait for them.
-    writtenAt = Math.max(writtenAt + 1, now + world.dice().mostly(usual, usual * 10));
+    writtenAt = Math.max(writtenAt + 1, now + world.random().mostly(usual, usual * 10));
     later(
         writtenAt - now,
         () ->
@@ -194,20 +195,20 @@ final class SimulatedAgentProcess {
 
   private void written(AgentMemory memory, boolean done, long usual) {
     // A failed write may still have reached the disk.
-    if (done || world.dice().chance(0.5)) {
+    if (done || world.random().chance(0.5)) {
       agent.write(memory);
       world.trace().say(() -> "%s remembers %s".formatted(agent.node(), memory));
     }
     if (done) {
       later(
-          world.dice().between(1, usual),
+          world.random().between(1, usual),
           () -> {
             saving = false;
             answer(new AgentEvent.MemorySaved());
           });
     } else {
       agent.crash();
-      world.clock().after(world.dice().between(10_000, 100_000), agent::start);
+      world.clock().after(world.random().between(10_000, 100_000), agent::start);
     }
   }
 
@@ -217,14 +218,14 @@ final class SimulatedAgentProcess {
     unanswered += LongRunningEffects.is(next) ? 0 : 1;
     world.trace().say(() -> "%s does %s on %s".formatted(agent.node(), next, seen.server()));
     world.performs(agent, next, seen);
-    world.weather().working(agent.node());
+    world.faultScheduler().working(agent.node());
     goOn(next, server.begin(next));
   }
 
   private void goOn(LocalEffect under, SimulatedEffectAttempt attempt) {
     long usual = world.scenario().pace().step();
     later(
-        world.dice().mostly(usual, usual * 10),
+        world.random().mostly(usual, usual * 10),
         () -> {
           switch (givenUp ? attempt.giveUp() : attempt.advance()) {
             case GOING -> goOn(under, attempt);
@@ -300,7 +301,7 @@ final class SimulatedAgentProcess {
     void keep(Optional<Lease> lease) {
       held = lease;
       process.later(
-          world.dice().mostly(world.scenario().fsync(), world.scenario().fsync() * 10),
+          world.random().mostly(world.scenario().fsync(), world.scenario().fsync() * 10),
           () -> {
             if (lease.equals(held)) {
               agent.leaseFile(lease);

@@ -21,7 +21,7 @@ final class SimulatedClients {
   }
 
   void start() {
-    world.clock().after(world.dice().between(1, world.scenario().commitEvery() * 2), this::write);
+    world.clock().after(world.random().between(1, world.scenario().commitEvery() * 2), this::write);
   }
 
   private void write() {
@@ -32,10 +32,10 @@ final class SimulatedClients {
             .toList();
     if (!open.isEmpty()) {
       long number = ++numbers;
-      world.chronicle().written(number, world.clock().micros());
-      SimulatedHost host = world.dice().oneOf(open);
-      if (world.dice().chance(BULK)) {
-        host.load(SimulatedWalRecord.BYTES * (int) world.dice().between(2, 200));
+      world.history().written(number, world.clock().micros());
+      SimulatedHost host = world.random().oneOf(open);
+      if (world.random().chance(BULK)) {
+        host.load(SimulatedWalRecord.BYTES * (int) world.random().between(2, 200));
       }
       host.commit(number, () -> acknowledged++);
     }

@@ -23,7 +23,7 @@ final class SimulatedConnectionResults {
       return ProbeResult.Answer.REFUSED;
     }
     if (host.answers()) {
-      return switch (host.door()) {
+      return switch (host.portState()) {
         case OPEN -> ProbeResult.Answer.ANSWERED;
         case FULL -> ProbeResult.Answer.REJECTED;
         case MUTE -> ProbeResult.Answer.MUTE;

@@ -2,17 +2,17 @@ package dev.primacy.simulation;
 
 import static dev.primacy.core.safeguard.Safeguard.ORDER_CARRIES_RECORD;
 
-import dev.primacy.core.id.ManagerId;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.wal.Position;
 import dev.primacy.core.control.Controller;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.control.ControllerOutput;
-import dev.primacy.core.view.NoActionReason;
-import dev.primacy.core.order.Order;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.observation.ProbeResult;
+import dev.primacy.core.order.Order;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.wal.Position;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -32,7 +32,7 @@ final class SimulatedManager {
   private boolean alive = true;
   private boolean frozen;
   private boolean lost;
-  private long life;
+  private long incarnation;
   private long worksSince;
   private int applied;
   private int leadsAt = -1;
@@ -55,12 +55,12 @@ final class SimulatedManager {
     return id.name();
   }
 
-  long life() {
-    return life;
+  long incarnation() {
+    return incarnation;
   }
 
-  boolean isLife(long of) {
-    return alive && life == of;
+  boolean isIncarnation(long of) {
+    return alive && incarnation == of;
   }
 
   boolean runs() {
@@ -82,7 +82,7 @@ final class SimulatedManager {
 
   void start() {
     worksSince = world.clock().micros();
-    tick(life);
+    tick(incarnation);
   }
 
   /**
@@ -102,7 +102,9 @@ final class SimulatedManager {
           }
           toldTheTime = false;
           saveIfDue();
-          world.clock().after(world.dice().between(1, world.scenario().tick() * 2), () -> tick(of));
+          world
+              .clock()
+              .after(world.random().between(1, world.scenario().tick() * 2), () -> tick(of));
         });
   }
 
@@ -128,7 +130,7 @@ final class SimulatedManager {
 
   void crash() {
     alive = false;
-    life++;
+    incarnation++;
     deferred.clear();
     world.trace().say(() -> id + " crashes");
   }
@@ -146,7 +148,7 @@ final class SimulatedManager {
     alive = true;
     frozen = false;
     leadsAt = -1;
-    applied = Math.clamp(applied - world.dice().below(3), 1, world.raft().lastIndex());
+    applied = Math.clamp(applied - world.random().below(3), 1, world.raft().lastIndex());
     controller = world.newController(applied, saved);
     applySoon(world.raft().lastIndex());
     start();
@@ -166,7 +168,7 @@ final class SimulatedManager {
   }
 
   private void whenRunning(long of, Runnable action) {
-    if (!isLife(of)) {
+    if (!isIncarnation(of)) {
       return;
     }
     if (frozen) {
@@ -178,7 +180,7 @@ final class SimulatedManager {
 
   /** Delivers an input from the network or from another thread. */
   void arrive(ControllerInput input) {
-    whenRunning(life, () -> take(input));
+    whenRunning(incarnation, () -> take(input));
   }
 
   void probed(NodeId node, ManagerId by, ProbeResult.Answer answer) {
@@ -188,12 +190,12 @@ final class SimulatedManager {
   // --- the log ---
 
   void applySoon(int index) {
-    long of = life;
+    long of = incarnation;
     boolean leads = leadsAt >= 0;
     long delay =
         leads
             ? world.network().latency()
-            : world.dice().mostly(world.scenario().tick() / 4, world.scenario().tick() * 20);
+            : world.random().mostly(world.scenario().tick() / 4, world.scenario().tick() * 20);
     world.clock().after(delay, () -> whenRunning(of, () -> apply(index)));
   }
 
@@ -222,12 +224,12 @@ final class SimulatedManager {
    * Tells the manager late, or very late, that it is no longer the leader. Until then it continues
    * as before.
    */
-  void willHearThatItWasDeposed(long term) {
-    long of = life;
+  void willLearnOfLostLeadership(long term) {
+    long of = incarnation;
     long delay =
-        world.dice().chance(0.5)
+        world.random().chance(0.5)
             ? world.network().latency()
-            : world.dice().between(1, world.scenario().unawareFor());
+            : world.random().between(1, world.scenario().unawareFor());
     world
         .clock()
         .after(
@@ -264,7 +266,7 @@ final class SimulatedManager {
     switch (output) {
       case ControllerOutput.Propose(long decided, long basis, var command) -> {
         world.trace().say(() -> "%s proposes %s".formatted(id, command));
-        long of = life;
+        long of = incarnation;
         world
             .raft()
             .propose(
@@ -277,7 +279,7 @@ final class SimulatedManager {
       case ControllerOutput.Send(NodeId node, var goal, var record) -> {
         // A recovery relies on each agent knowing every decision that it has obeyed.
         boolean brings =
-            world.scenario().safeguards().isOn(ORDER_CARRIES_RECORD) || world.dice().chance(0.3);
+            world.scenario().safeguards().isOn(ORDER_CARRIES_RECORD) || world.random().chance(0.3);
         Order order = brings ? goal.with(world.records().copyOf(record)) : goal;
         world.ordered(node, order);
         world.agent(node).order(this, order);
@@ -296,7 +298,7 @@ final class SimulatedManager {
   }
 
   private void probe(NodeId node) {
-    long of = life;
+    long of = incarnation;
     ProbeResult.Answer answer = SimulatedConnectionResults.of(world, world.agent(node), name());
     world
         .clock()

@@ -4,12 +4,12 @@ import static dev.primacy.core.safeguard.Safeguard.RECOVERY_FENCES_OLD_MANAGERS;
 import static dev.primacy.core.safeguard.Safeguard.RECOVERY_WAITS_FOR_MISSING_NODES;
 
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.recovery.ClusterRecoverySource;
 import dev.primacy.core.recovery.RecoveryPlan;
@@ -49,16 +49,16 @@ final class SimulatedManagerDirectoryLoss {
     }
     world.raft().lose();
     world.managers().forEach(SimulatedManager::crash);
-    later(this::pledge);
+    later(this::requestPromise);
   }
 
   private void later(Runnable step) {
-    world.clock().after(world.dice().between(1, LONGEST_ROUND), step);
+    world.clock().after(world.random().between(1, LONGEST_ROUND), step);
   }
 
-  private void pledge() {
-    List<ClusterRecoverySource> heard = testimonies();
-    generation = RecoveryPlan.nextGeneration(heard, world.dice().between(0, 1000));
+  private void requestPromise() {
+    List<ClusterRecoverySource> heard = recoverySources();
+    generation = RecoveryPlan.nextGeneration(heard, world.random().between(0, 1000));
     // Otherwise an order of the old managers could take effect after the records were collected.
     if (safeguards.isOn(RECOVERY_FENCES_OLD_MANAGERS)) {
       for (ClusterRecoverySource each : heard) {
@@ -66,7 +66,7 @@ final class SimulatedManagerDirectoryLoss {
             .clock()
             .after(
                 world.network().latency(),
-                () -> world.agent(each.node()).receiveAgain(Order.pledge(generation)));
+                () -> world.agent(each.node()).receiveAgain(Order.generationPromise(generation)));
       }
     }
     later(this::takeOver);
@@ -74,7 +74,7 @@ final class SimulatedManagerDirectoryLoss {
 
   private void takeOver() {
     Optional<RecoveryPlan> plan =
-        RecoveryPlan.of(testimonies().stream().filter(this::isPledged).toList());
+        RecoveryPlan.of(recoverySources().stream().filter(this::hasPromised).toList());
     List<NodeId> gone = plan.map(this::givenUp).orElse(List.of());
     // A missing node may be the primary of an epoch that no other node knows: see RecoveryPlan.
     if (plan.isPresent() && safeguards.isOff(RECOVERY_WAITS_FOR_MISSING_NODES)) {
@@ -83,14 +83,14 @@ final class SimulatedManagerDirectoryLoss {
       world.recover(plan.get().entry(gone, generation));
       later(this::lookAgain);
     } else {
-      later(this::pledge);
+      later(this::requestPromise);
     }
   }
 
   /**
-   * Repeats the recovery if necessary. An agent that was away may have pledged itself in an
-   * interrupted round, and refuses these managers then. {@code status} shows that, and the operator
-   * recovers the cluster once more.
+   * Repeats the recovery if necessary. An agent that was away may have promised in an interrupted
+   * round, and refuses these managers then. {@code status} shows that, and the operator recovers
+   * the cluster once more.
    */
   private void lookAgain() {
     List<SimulatedAgent> lost =
@@ -104,9 +104,9 @@ final class SimulatedManagerDirectoryLoss {
     }
   }
 
-  private boolean isPledged(ClusterRecoverySource testimony) {
+  private boolean hasPromised(ClusterRecoverySource recoverySource) {
     return safeguards.isOff(RECOVERY_FENCES_OLD_MANAGERS)
-        || testimony.report().memory().accepted().generation().equals(generation);
+        || recoverySource.report().memory().accepted().generation().equals(generation);
   }
 
   /**
@@ -114,20 +114,20 @@ final class SimulatedManagerDirectoryLoss {
    * the newest record that any agent has stored, because no missing node can know more then.
    */
   private List<NodeId> givenUp(RecoveryPlan plan) {
-    boolean harmless = world.records().isNewest(plan.record()) && world.dice().chance(0.3);
+    boolean harmless = world.records().isNewest(plan.record()) && world.random().chance(0.3);
     return harmless ? plan.missing() : List.of();
   }
 
-  private List<ClusterRecoverySource> testimonies() {
+  private List<ClusterRecoverySource> recoverySources() {
     long now = world.clock().micros();
     return world.agents().values().stream()
         .filter(agent -> agent.isWellSince(now) && agent.stateFile().record().isPresent())
-        .map(this::testimony)
+        .map(this::recoverySource)
         .toList();
   }
 
-  private ClusterRecoverySource testimony(SimulatedAgent agent) {
-    LocalFacts facts = new SimulatedServer(agent.host()).look();
+  private ClusterRecoverySource recoverySource(SimulatedAgent agent) {
+    LocalFacts facts = new SimulatedServer(agent.host()).observe();
     AgentReport report =
         new AgentReport(
             agent.node(),

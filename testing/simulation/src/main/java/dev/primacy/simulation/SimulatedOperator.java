@@ -2,16 +2,16 @@ package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
+import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.ForcedFailover.Accepted;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
-import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.operation.Switchover;
-import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
-import dev.primacy.simulation.engine.Dice;
+import dev.primacy.simulation.engine.SeededRandom;
 import java.util.List;
 import java.util.Optional;
 
@@ -22,11 +22,11 @@ import java.util.Optional;
 final class SimulatedOperator {
 
   private final World world;
-  private final Dice dice;
+  private final SeededRandom random;
 
   SimulatedOperator(World world) {
     this.world = world;
-    this.dice = world.dice();
+    this.random = world.random();
   }
 
   void move() {
@@ -38,13 +38,13 @@ final class SimulatedOperator {
     if (state.operation() instanceof Operation.Steady && !others.isEmpty()) {
       inject(
           new ReplicatedCommand.PrepareSwitchover(
-              new Switchover(state.primary().orElseThrow(), dice.oneOf(others), "an operator")));
+              new Switchover(state.primary().orElseThrow(), random.oneOf(others), "an operator")));
     }
   }
 
   /** Tries to remove any node. The log refuses that if the node is needed. */
   void remove() {
-    inject(new ReplicatedCommand.RemoveNode(dice.oneOf(List.copyOf(world.agents().keySet()))));
+    inject(new ReplicatedCommand.RemoveNode(random.oneOf(List.copyOf(world.agents().keySet()))));
   }
 
   /**
@@ -53,11 +53,11 @@ final class SimulatedOperator {
   void force() {
     ClusterState state = world.raft().state();
     Optional<SimulatedManager> leader = world.raft().leader().filter(SimulatedManager::runs);
-    if (leader.isEmpty() || leader.get().controller().state().reigns().isEmpty()) {
+    if (leader.isEmpty() || leader.get().controller().state().primaryEpochs().isEmpty()) {
       return;
     }
-    NodeId from = state.reigns().getLast().primary();
-    NodeId to = dice.oneOf(state.nodes().ids());
+    NodeId from = state.primaryEpochs().getLast().primary();
+    NodeId to = random.oneOf(state.nodes().ids());
     ForcedFailoverPreflight plan =
         ForcedFailoverPreflight.of(leader.get().controller().view(leader.get().now()), to);
     ForcedFailover order =
@@ -74,11 +74,11 @@ final class SimulatedOperator {
   }
 
   private Optional<Accepted> accepted(ForcedFailoverPreflight plan) {
-    if (dice.chance(0.2)) {
+    if (random.chance(0.2)) {
       return Optional.empty();
     }
-    long told = plan.lacks().orElse(dice.between(0, 20_000));
-    long bytes = dice.chance(0.7) ? told : dice.between(0, told);
+    long told = plan.lacks().orElse(random.between(0, 20_000));
+    long bytes = random.chance(0.7) ? told : random.between(0, told);
     return Optional.of(new Accepted(bytes, plan.lacks().flatMap(_ -> plan.seen())));
   }
 

@@ -3,11 +3,11 @@ package dev.primacy.simulation;
 import static dev.primacy.core.safeguard.Safeguard.COMMAND_BOUND_TO_TERM;
 
 import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.Entry.Change;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
+import dev.primacy.core.id.ClusterId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -23,13 +23,13 @@ final class SimulatedRaftLog {
 
   static final ClusterId CLUSTER = new ClusterId("orders");
 
-  private record Proof(SimulatedManager manager, long life, long ticket) {}
+  private record Proof(SimulatedManager manager, long incarnation, long ticket) {}
 
   private final World world;
   private final List<AllClusters> states = new ArrayList<>();
   private final Map<Integer, Proof> proofs = new HashMap<>();
   private Optional<SimulatedManager> leader = Optional.empty();
-  private long leadersLife;
+  private long leaderIncarnation;
   private long term;
   private long leaderlessSince;
   private boolean lost;
@@ -74,13 +74,14 @@ final class SimulatedRaftLog {
     if (lost) {
       return;
     }
-    boolean stands = leader.filter(m -> m.isLife(leadersLife) && hasMajority(m)).isPresent();
+    boolean stands =
+        leader.filter(m -> m.isIncarnation(leaderIncarnation) && hasMajority(m)).isPresent();
     if (stands) {
       leaderlessSince = world.clock().micros();
     } else if (world.clock().micros() - leaderlessSince > world.scenario().election()) {
       List<SimulatedManager> able = world.managers().stream().filter(this::hasMajority).toList();
       if (!able.isEmpty()) {
-        elect(world.dice().oneOf(able));
+        elect(world.random().oneOf(able));
       }
     }
     world.clock().after(world.scenario().election() / 2, this::watch);
@@ -91,19 +92,19 @@ final class SimulatedRaftLog {
       return;
     }
     Optional<SimulatedManager> before = leader;
-    before.filter(m -> m != next).ifPresent(m -> m.willHearThatItWasDeposed(term));
+    before.filter(m -> m != next).ifPresent(m -> m.willLearnOfLostLeadership(term));
     leader = Optional.of(next);
     leaderlessSince = world.clock().micros();
     long mine = ++term;
     world.trace().say(() -> "%s leads in term %d".formatted(next, mine));
-    long life = next.life();
-    leadersLife = life;
+    long incarnation = next.incarnation();
+    leaderIncarnation = incarnation;
     world
         .clock()
         .after(
             world.network().latency() * 2,
             () -> {
-              if (term == mine && next.isLife(life)) {
+              if (term == mine && next.isIncarnation(incarnation)) {
                 int index = append(null);
                 next.leadsFrom(index, mine);
               }
@@ -123,10 +124,10 @@ final class SimulatedRaftLog {
             () -> {
               if (mayCommit(by, ofTerm)) {
                 append(change);
-              } else if (world.dice().chance(world.scenario().lateProposals())) {
+              } else if (world.random().chance(world.scenario().lateProposals())) {
                 world
                     .clock()
-                    .after(world.dice().between(1, 2_000_000), () -> appendLate(change, entered));
+                    .after(world.random().between(1, 2_000_000), () -> appendLate(change, entered));
               }
               world.clock().after(world.network().latency(), ended);
             });
@@ -154,17 +155,17 @@ final class SimulatedRaftLog {
   }
 
   void prove(SimulatedManager by, long ofTerm, long ticket) {
-    long life = by.life();
+    long incarnation = by.incarnation();
     world
         .clock()
         .after(
             world.network().latency() * 2,
             () -> {
               if (mayCommit(by, ofTerm)) {
-                proofs.put(append(null), new Proof(by, life, ticket));
+                proofs.put(append(null), new Proof(by, incarnation, ticket));
               } else {
                 long timeout = world.scenario().election();
-                world.clock().after(timeout, () -> by.unproven(life, ticket));
+                world.clock().after(timeout, () -> by.unproven(incarnation, ticket));
               }
             });
   }
@@ -177,7 +178,7 @@ final class SimulatedRaftLog {
     List<Long> tickets = new ArrayList<>();
     for (int i = from + 1; i <= to; i++) {
       Proof proof = proofs.get(i);
-      if (proof != null && proof.manager == manager && manager.isLife(proof.life)) {
+      if (proof != null && proof.manager == manager && manager.isIncarnation(proof.incarnation)) {
         tickets.add(proof.ticket);
       }
     }
@@ -189,13 +190,15 @@ final class SimulatedRaftLog {
   }
 
   private boolean isLeader(SimulatedManager by, long ofTerm) {
-    return ofTerm == term && leader.filter(by::equals).isPresent() && by.isLife(leadersLife);
+    return ofTerm == term
+        && leader.filter(by::equals).isPresent()
+        && by.isIncarnation(leaderIncarnation);
   }
 
   /** Whether a manager belongs to a majority with a leader. */
   boolean knowsLeader(SimulatedManager manager) {
     return leader
-        .filter(l -> l.isLife(leadersLife) && hasMajority(l))
+        .filter(l -> l.isIncarnation(leaderIncarnation) && hasMajority(l))
         .filter(l -> l == manager || world.network().isOpenBothWays(l.name(), manager.name()))
         .isPresent();
   }

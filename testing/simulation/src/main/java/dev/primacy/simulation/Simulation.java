@@ -1,13 +1,13 @@
 package dev.primacy.simulation;
 
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.simulation.scenario.Scenario;
 import dev.primacy.simulation.search.RunStatistics;
 import dev.primacy.simulation.search.SimulationResult;
-import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation;
-import dev.primacy.core.durability.Reign;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -45,9 +45,9 @@ public final class Simulation {
     try {
       world.start();
       until(scenario.setUp(), true);
-      world.weather().storm();
+      world.faultScheduler().startFaults();
       until(scenario.safety(), false);
-      world.weather().calm();
+      world.faultScheduler().calm();
       world.trace().say(() -> "calm");
       return scenario.liveness() == 0 ? new SimulationResult.Passed(numbers()) : comeToRest();
     } catch (InvariantViolation broken) {
@@ -121,15 +121,15 @@ public final class Simulation {
     ClusterState state = world.raft().state();
     SortedSet<NodeId> standbys = world.present();
     if (!(state.operation() instanceof Operation.Steady)
-        || !standbys.remove(state.reigns().getLast().primary())) {
+        || !standbys.remove(state.primaryEpochs().getLast().primary())) {
       return false;
     }
-    Reign reign = state.reigns().getLast();
-    DurabilityRule rule = reign.newestRule().rule();
+    PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
+    DurabilityRule rule = primaryEpoch.newestRule().rule();
     int required = Math.min(state.policy().required(), standbys.size());
     SortedSet<NodeId> wanted = required == 0 ? new TreeSet<>() : standbys;
-    return reign.rules().size() == 1
-        && world.host(reign.primary()).isPrimary()
+    return primaryEpoch.rules().size() == 1
+        && world.host(primaryEpoch.primary()).isPrimary()
         && standbys.stream().allMatch(n -> state.nodes().grantOf(n).isPresent())
         && rule.required() == required
         && rule.syncStandbys().size() == wanted.size()

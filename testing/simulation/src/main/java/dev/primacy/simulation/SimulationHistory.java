@@ -1,14 +1,14 @@
 package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.evidence.Completeness;
-import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.evidence.PrimaryChoice;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.evidence.Completeness;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
@@ -81,10 +81,10 @@ final class SimulationHistory {
   }
 
   void appended(World world, ReplicatedCommand command, ClusterState after) {
-    after.reigns().forEach(r -> mayAskNobody.put(r.epoch(), mayAskNobody(after, r)));
+    after.primaryEpochs().forEach(r -> mayAskNobody.put(r.epoch(), mayAskNobody(after, r)));
     switch (command) {
       case ReplicatedCommand.Bootstrap(NodeId node) -> choices.add(founded(after.epoch(), node));
-      case ReplicatedCommand.Choose c -> chosen(world, c.choice(), after.reigns().getLast());
+      case ReplicatedCommand.Choose c -> chosen(world, c.choice(), after.primaryEpochs().getLast());
       case ReplicatedCommand.Confirm _ -> confirmed(after);
       case ReplicatedCommand.ActivateRule _ -> activated(after);
       case ReplicatedCommand.Register _,
@@ -107,10 +107,10 @@ final class SimulationHistory {
 
   /** Removes the decisions of the lost log that no agent has received. They never take effect. */
   void recovered(ClusterState record) {
-    Epoch last = record.reigns().getLast().epoch();
+    Epoch last = record.primaryEpochs().getLast().epoch();
     choices.removeIf(choice -> last.isBefore(choice.epoch()));
     mayAskNobody.keySet().removeIf(last::isBefore);
-    record.reigns().forEach(r -> mayAskNobody.put(r.epoch(), mayAskNobody(record, r)));
+    record.primaryEpochs().forEach(r -> mayAskNobody.put(r.epoch(), mayAskNobody(record, r)));
   }
 
   private static Chosen founded(Epoch epoch, NodeId node) {
@@ -119,14 +119,16 @@ final class SimulationHistory {
   }
 
   /** A reinstated primary uses its older durability rules until it has loaded the new one. */
-  private static boolean mayAskNobody(ClusterState state, Reign reign) {
-    return state.reigns().stream()
-        .filter(r -> r.primary().equals(reign.primary()) && r.timeline().equals(reign.timeline()))
+  private static boolean mayAskNobody(ClusterState state, PrimaryEpoch primaryEpoch) {
+    return state.primaryEpochs().stream()
+        .filter(r ->
+            r.primary().equals(primaryEpoch.primary())
+                && r.timeline().equals(primaryEpoch.timeline()))
         .flatMap(r -> r.rules().stream())
         .anyMatch(r -> r.rule().isAsync());
   }
 
-  private void chosen(World world, PrimaryChoice choice, Reign reign) {
+  private void chosen(World world, PrimaryChoice choice, PrimaryEpoch primaryEpoch) {
     SimulatedHost host = world.host(choice.candidate());
     // The node can lose its data between its report and this entry of the log.
     BitSet held =
@@ -138,13 +140,13 @@ final class SimulationHistory {
             .orElseGet(this::allThatWasAcknowledged);
     choices.add(
         new Chosen(
-            reign.epoch(),
-            reign.primary(),
-            reign.timeline(),
+            primaryEpoch.epoch(),
+            primaryEpoch.primary(),
+            primaryEpoch.timeline(),
             choice.position(),
             held,
             world.clock().micros(),
-            world.host(reign.primary()).losses(),
+            world.host(primaryEpoch.primary()).losses(),
             isLossAccepted(choice)));
     giveUp(choice, held);
   }
@@ -211,10 +213,10 @@ final class SimulationHistory {
 
   /** A reader on the confirmed primary sees all commits that were there when it opened. */
   private void confirmed(ClusterState after) {
-    Reign reign = after.reigns().getLast();
-    boolean asks = reign.rules().stream().noneMatch(r -> r.rule().isAsync());
-    SimulatedWalRecord seen = opened.get(reign.primary());
-    if (asks && seen != null && seen.timeline().equals(reign.timeline())) {
+    PrimaryEpoch primaryEpoch = after.primaryEpochs().getLast();
+    boolean asks = primaryEpoch.rules().stream().noneMatch(r -> r.rule().isAsync());
+    SimulatedWalRecord seen = opened.get(primaryEpoch.primary());
+    if (asks && seen != null && seen.timeline().equals(primaryEpoch.timeline())) {
       read.or(visible(seen));
     }
   }
@@ -223,9 +225,9 @@ final class SimulationHistory {
    * When the barrier is reached, commits acknowledged without a standby are as safe as all others.
    */
   private void activated(ClusterState after) {
-    Reign reign = after.reigns().getLast();
-    boolean asks = reign.rules().stream().noneMatch(r -> r.rule().isAsync());
-    BitSet before = unasked.remove(reign.timeline());
+    PrimaryEpoch primaryEpoch = after.primaryEpochs().getLast();
+    boolean asks = primaryEpoch.rules().stream().noneMatch(r -> r.rule().isAsync());
+    BitSet before = unasked.remove(primaryEpoch.timeline());
     if (asks && before != null) {
       acknowledged.or(before);
     }
@@ -265,7 +267,7 @@ final class SimulationHistory {
    * it.
    */
   private boolean isGivenUp(NodeId node, SimulatedWalRecord record, long number) {
-    Epoch own = lastReign(node, record).map(Chosen::epoch).orElse(Epoch.NONE);
+    Epoch own = lastPrimaryEpoch(node, record).map(Chosen::epoch).orElse(Epoch.NONE);
     return choices.stream()
         .filter(later -> later.lossAccepted() && own.isBefore(later.epoch()))
         .filter(later -> writtenAt(number) <= later.at())
@@ -273,15 +275,15 @@ final class SimulationHistory {
   }
 
   private boolean mayGoUnasked(NodeId node, SimulatedWalRecord record) {
-    Epoch epoch = lastReign(node, record).map(Chosen::epoch).orElse(Epoch.NONE);
+    Epoch epoch = lastPrimaryEpoch(node, record).map(Chosen::epoch).orElse(Epoch.NONE);
     return mayAskNobody.getOrDefault(epoch, false);
   }
 
   /**
    * Returns the newest choice of this node whose timeline its WAL continues. A node that is
-   * promoted by hand continues its last reign, on a timeline that no choice names.
+   * promoted by hand continues its last epoch, on a timeline that no choice names.
    */
-  Optional<Chosen> lastReign(NodeId node, SimulatedWalRecord record) {
+  Optional<Chosen> lastPrimaryEpoch(NodeId node, SimulatedWalRecord record) {
     Optional<Chosen> found = Optional.empty();
     for (Chosen c : choices) {
       if (c.node().equals(node) && record.lineage().entered(record.position(), c.timeline())) {

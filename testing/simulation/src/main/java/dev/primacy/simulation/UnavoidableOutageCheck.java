@@ -1,11 +1,11 @@
 package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.cluster.Node;
+import dev.primacy.core.durability.LoggedDurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
-import dev.primacy.core.durability.Reign;
 
 /**
  * Checks whether a simulated cluster is right to stay down until an operator acts.
@@ -36,7 +36,7 @@ final class UnavoidableOutageCheck {
 
   /** Whether nothing is lost, and no operator has given a node up. Such a cluster never waits. */
   private boolean isIntact() {
-    return !world.weather().hasDestroyed()
+    return !world.faultScheduler().hasDestroyed()
         && world.agents().keySet().stream()
             .allMatch(n -> world.agent(n).isPowered() && !isGivenUp(n));
   }
@@ -52,26 +52,27 @@ final class UnavoidableOutageCheck {
 
   private boolean isBeyondProof(ClusterState state) {
     return switch (state.operation()) {
-      case Operation.Created _, Operation.Bootstrapping _ -> world.weather().hasDestroyed();
+      case Operation.Created _, Operation.Bootstrapping _ -> world.faultScheduler().hasDestroyed();
       case Operation.Steady _,
           Operation.PreparingSwitchover _,
           Operation.StoppingPrimary _,
           Operation.ChoosingPrimary _,
           Operation.Promoting _ ->
-          state.reigns().stream().anyMatch(this::isBeyondProof);
+          state.primaryEpochs().stream().anyMatch(this::isBeyondProof);
     };
   }
 
-  private boolean isBeyondProof(Reign reign) {
-    return !vouches(reign.primary(), reign.grant())
-        && reign.rulesToProve(world.raft().state().reigns()).stream().anyMatch(this::isBeyondProof);
+  private boolean isBeyondProof(PrimaryEpoch primaryEpoch) {
+    return !isEvidenceFor(primaryEpoch.primary(), primaryEpoch.grant())
+        && primaryEpoch.rulesToProve(world.raft().state().primaryEpochs()).stream()
+            .anyMatch(this::isBeyondProof);
   }
 
   private boolean isBeyondProof(LoggedDurabilityRule logged) {
     long left =
         logged.rule().syncStandbys().stream()
-            .filter(a -> vouches(a.node(), a.number()))
-            .filter(a -> !world.weather().wasUsurped(a))
+            .filter(a -> isEvidenceFor(a.node(), a.number()))
+            .filter(a -> !world.faultScheduler().wasNameTaken(a))
             .count();
     return logged.rule().isAsync() || left < logged.rule().candidatesNeeded();
   }
@@ -87,10 +88,10 @@ final class UnavoidableOutageCheck {
         .isPresent();
   }
 
-  private boolean vouches(NodeId node, long number) {
+  private boolean isEvidenceFor(NodeId node, long number) {
     return !isGivenUp(node)
         && world.agent(node).isPowered()
-        && world.agent(node).stateFile().vouchesFor(number)
+        && world.agent(node).stateFile().isEvidenceFor(number)
         && world.host(node).hasDataOf(world.raft().state().systemId());
   }
 }

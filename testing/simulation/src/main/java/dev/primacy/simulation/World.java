@@ -1,27 +1,27 @@
 package dev.primacy.simulation;
 
-import dev.primacy.simulation.scenario.Scenario;
-import dev.primacy.simulation.search.RunStatistics;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.CreateCluster;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
+import dev.primacy.core.control.Controller;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.control.Controller;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.order.Order;
 import dev.primacy.core.observation.NodeHighWaterMark;
+import dev.primacy.core.order.Order;
 import dev.primacy.core.safeguard.Safeguards;
-import dev.primacy.simulation.engine.Clockwork;
-import dev.primacy.simulation.engine.Dice;
+import dev.primacy.simulation.engine.EventScheduler;
+import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.engine.Trace;
 import dev.primacy.simulation.postgres.GlobalObserver;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
+import dev.primacy.simulation.scenario.Scenario;
+import dev.primacy.simulation.search.RunStatistics;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -36,11 +36,11 @@ final class World implements GlobalObserver {
   private static final int PAST_ORDERS = 40;
 
   private final Scenario scenario;
-  private final Clockwork clock = new Clockwork();
-  private final Dice dice;
+  private final EventScheduler clock = new EventScheduler();
+  private final SeededRandom random;
   private final Trace trace;
   private final Network network;
-  private final SimulationHistory chronicle = new SimulationHistory();
+  private final SimulationHistory history = new SimulationHistory();
   private final List<Invariant> invariants = Invariants.all();
   private final SortedMap<NodeId, SimulatedAgent> agents = new TreeMap<>();
   private final SortedMap<NodeId, List<Order>> pastOrders = new TreeMap<>();
@@ -48,25 +48,26 @@ final class World implements GlobalObserver {
   private final SimulatedRecordCopies records = new SimulatedRecordCopies();
   private SimulatedRaftLog raft;
   private final SimulatedClients clients;
-  private final FaultScheduler weather;
-  private final CommitsOfStrangers strangers = new CommitsOfStrangers(this);
+  private final FaultScheduler faultScheduler;
+  private final CommitsAcknowledgedByForeignStandbys foreignStandbys =
+      new CommitsAcknowledgedByForeignStandbys(this);
   private final RunStatistics tally = new RunStatistics();
 
   World(Scenario scenario, int traced) {
     this.scenario = scenario;
-    dice = new Dice(scenario.seed());
+    random = new SeededRandom(scenario.seed());
     trace = new Trace(clock, traced);
-    network = new Network(clock, dice, scenario.latency(), scenario.loss());
+    network = new Network(clock, random, scenario.latency(), scenario.loss());
     raft =
         new SimulatedRaftLog(this, new CreateCluster(SimulatedRaftLog.CLUSTER, scenario.policy()));
     clients = new SimulatedClients(this);
-    weather = new FaultScheduler(this);
+    faultScheduler = new FaultScheduler(this);
     for (int i = 1; i <= scenario.nodes(); i++) {
       SimulatedHost host =
           new SimulatedHost(
               new NodeId("n" + i),
               clock,
-              dice,
+              random,
               trace,
               network,
               this,
@@ -76,7 +77,7 @@ final class World implements GlobalObserver {
       agents.put(host.id(), new SimulatedAgent(this, host));
     }
     for (int i = 1; i <= scenario.managers(); i++) {
-      long offset = dice.between(-(1L << 40), 1L << 40);
+      long offset = random.between(-(1L << 40), 1L << 40);
       int applied = raft.lastIndex();
       managers.add(
           new SimulatedManager(
@@ -104,7 +105,7 @@ final class World implements GlobalObserver {
   void recover(RecoverCluster change) {
     raft = new SimulatedRaftLog(this, change);
     trace.say(() -> "recovered: " + raft.state());
-    chronicle.recovered(raft.state());
+    history.recovered(raft.state());
     tally.recovered();
     raft.watch();
     managers.forEach(SimulatedManager::restart);
@@ -118,11 +119,11 @@ final class World implements GlobalObserver {
     if (!applied) {
       return;
     }
-    chronicle.appended(this, change.command(), after);
+    history.appended(this, change.command(), after);
     tally.appended(change.command(), after);
     invariants.forEach(i -> i.changed(change.basis(), before, after));
     invariants.forEach(i -> i.appended(this, before, change.command(), after));
-    weather.appended();
+    faultScheduler.appended();
   }
 
   void ordered(NodeId node, Order order) {
@@ -155,19 +156,19 @@ final class World implements GlobalObserver {
   @Override
   public void acknowledged(SimulatedHost host, SimulatedWalRecord record, boolean asked) {
     if (record.content() instanceof SimulatedWalRecord.Payload.Commit(long number)) {
-      boolean promised = chronicle.acknowledged(host, record, number, asked, clock.micros());
+      boolean promised = history.acknowledged(host, record, number, asked, clock.micros());
       trace.say(() -> "%s acknowledges %d at %s".formatted(host, number, record.position()));
       invariants.forEach(i -> i.acknowledged(this, host, record, number, promised));
     }
   }
 
   @Override
-  public void acknowledgedByStranger(SimulatedHost host, SimulatedWalRecord record) {
-    strangers.add(host, record);
+  public void acknowledgedByForeignStandby(SimulatedHost host, SimulatedWalRecord record) {
+    foreignStandbys.add(host, record);
   }
 
   void received(SimulatedManager manager, AgentReport report) {
-    strangers.seenBy(manager, report);
+    foreignStandbys.seenBy(manager, report);
   }
 
   @Override
@@ -187,7 +188,7 @@ final class World implements GlobalObserver {
 
   @Override
   public void opened(SimulatedHost host, SimulatedWalRecord visible) {
-    chronicle.opened(host, visible, raft.state());
+    history.opened(host, visible, raft.state());
   }
 
   void ended() {
@@ -200,12 +201,12 @@ final class World implements GlobalObserver {
     return scenario;
   }
 
-  Clockwork clock() {
+  EventScheduler clock() {
     return clock;
   }
 
-  Dice dice() {
-    return dice;
+  SeededRandom random() {
+    return random;
   }
 
   Trace trace() {
@@ -224,16 +225,16 @@ final class World implements GlobalObserver {
     return raft;
   }
 
-  SimulationHistory chronicle() {
-    return chronicle;
+  SimulationHistory history() {
+    return history;
   }
 
   SimulatedClients clients() {
     return clients;
   }
 
-  FaultScheduler weather() {
-    return weather;
+  FaultScheduler faultScheduler() {
+    return faultScheduler;
   }
 
   RunStatistics tally() {

@@ -24,7 +24,7 @@ public final class ScriptedCanaryTest {
     return new Stage(safeguards, 3, 2);
   }
 
-  /** A copied node vouches for no commit that it acknowledged with its former data. */
+  /** A copied node is evidence for no commit that it acknowledged with its former data. */
   @Test
   void copiedNodeIsNoProof() {
     Stage holds = three(Safeguards.ALL);
@@ -37,7 +37,8 @@ public final class ScriptedCanaryTest {
   }
 
   /**
-   * A node vouches for a grant only if it holds all that was acknowledged under the grant's name.
+   * A node is evidence for a grant only if it holds all that was acknowledged under the grant's
+   * name.
    */
   @Test
   void strangerIsNoProof() {
@@ -58,7 +59,8 @@ public final class ScriptedCanaryTest {
    */
   private static void acknowledgedByAStranger(Stage stage) {
     NodeId old = stage.primary();
-    String name = stage.reign().newestRule().rule().syncStandbys().getFirst().applicationName();
+    String name =
+        stage.primaryEpoch().newestRule().rule().syncStandbys().getFirst().applicationName();
     stage.standbys().forEach(standby -> stage.agent(standby).freezeHost(true));
     stage.agent(old).host().byHand().streamAs(name);
     stage.commits(5);

@@ -2,9 +2,9 @@ package dev.primacy.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
-import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.safeguard.Safeguards;
 import java.util.List;
 import org.junit.jupiter.api.Test;

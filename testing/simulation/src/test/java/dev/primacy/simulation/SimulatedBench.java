@@ -8,8 +8,8 @@ import dev.primacy.core.node.ContractWorld;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.safeguard.Safeguards;
-import dev.primacy.simulation.engine.Clockwork;
-import dev.primacy.simulation.engine.Dice;
+import dev.primacy.simulation.engine.EventScheduler;
+import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.engine.Trace;
 import dev.primacy.simulation.postgres.GlobalObserver;
 import dev.primacy.simulation.postgres.SimulatedArchive;
@@ -50,21 +50,21 @@ final class SimulatedBench implements ContractWorld {
     }
   }
 
-  private final Clockwork clock = new Clockwork();
+  private final EventScheduler clock = new EventScheduler();
   private final SortedMap<String, SimulatedHost> hosts = new TreeMap<>();
   private final SortedMap<String, SimulatedServer> servers = new TreeMap<>();
   private final SimulatedArchive archive = new SimulatedArchive();
   private long numbers;
 
   SimulatedBench() {
-    Dice dice = new Dice(7);
-    Network network = new Network(clock, dice, 200, 0);
+    SeededRandom random = new SeededRandom(7);
+    Network network = new Network(clock, random, 200, 0);
     for (String node : List.of("a", "b", "c")) {
       SimulatedHost host =
           new SimulatedHost(
               new NodeId(node),
               clock,
-              dice,
+              random,
               new Trace(clock, 0),
               network,
               GlobalObserver.BLIND,

@@ -1,9 +1,9 @@
 package dev.primacy.simulation;
 
-import dev.primacy.simulation.scenario.Scenario;
-import dev.primacy.simulation.search.Search;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.simulation.scenario.Scenario;
+import dev.primacy.simulation.search.Search;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 

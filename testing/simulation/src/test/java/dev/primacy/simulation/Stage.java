@@ -1,14 +1,14 @@
 package dev.primacy.simulation;
 
-import dev.primacy.simulation.scenario.Scenario;
-import dev.primacy.simulation.scenario.ScenarioDraft;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.simulation.scenario.Scenario;
+import dev.primacy.simulation.scenario.ScenarioDraft;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -55,20 +55,21 @@ public final class Stage {
     ClusterState state = world.raft().state();
     return state.operation() instanceof Operation.Steady
         && state.nodes().size() == nodes
-        && reign().rules().size() == 1
-        && reign().newestRule().rule().required() == required
-        && reign().newestRule().rule().syncStandbys().size() == (required == 0 ? 0 : nodes - 1)
+        && primaryEpoch().rules().size() == 1
+        && primaryEpoch().newestRule().rule().required() == required
+        && primaryEpoch().newestRule().rule().syncStandbys().size()
+            == (required == 0 ? 0 : nodes - 1)
         && standbys().stream().allMatch(node -> logged(node).grant().isPresent());
   }
 
   // --- roles ---
 
   public NodeId primary() {
-    return reign().primary();
+    return primaryEpoch().primary();
   }
 
-  Reign reign() {
-    return world.raft().state().reigns().getLast();
+  PrimaryEpoch primaryEpoch() {
+    return world.raft().state().primaryEpochs().getLast();
   }
 
   public ClusterState state() {
@@ -131,7 +132,7 @@ public final class Stage {
   void restore(NodeId node) {
     agent(node).crash();
     agent(node).host().restore();
-    agent(node).stateFile(stateFiles.getOrDefault(node, AgentMemory.NEWBORN));
+    agent(node).stateFile(stateFiles.getOrDefault(node, AgentMemory.UNENROLLED));
   }
 
   /** Makes a firewall refuse new connections to the node's PostgreSQL, or admit them again. */

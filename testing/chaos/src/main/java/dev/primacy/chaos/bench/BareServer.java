@@ -33,10 +33,10 @@ final class BareServer implements AutoCloseable {
   static final String SUPERUSER = "bench";
 
   private static final String LOOPBACK = "127.0.0.1";
-  private static final Duration GLANCE = Duration.ofMillis(1);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(1);
   private static final Duration LIMIT = Duration.ofMinutes(1);
 
-  private final LocalClusterLayout.Wish wish;
+  private final LocalClusterLayout.Spec spec;
   private final Path secrets;
   private final String name;
   private final Address address;
@@ -48,8 +48,8 @@ final class BareServer implements AutoCloseable {
    *
    * @param secrets a directory with the files {@code password} and {@code passfile}
    */
-  BareServer(LocalClusterLayout.Wish wish, Path secrets, String name) {
-    this.wish = wish;
+  BareServer(LocalClusterLayout.Spec spec, Path secrets, String name) {
+    this.spec = spec;
     this.secrets = secrets;
     this.name = name;
     this.address = new Address(LOOPBACK, freePort());
@@ -75,7 +75,7 @@ final class BareServer implements AutoCloseable {
     return detachedAt;
   }
 
-  boolean lives() {
+  boolean isAlive() {
     return NodePostgres.postmaster(data()).isPresent();
   }
 
@@ -129,10 +129,10 @@ final class BareServer implements AutoCloseable {
   }
 
   private void program(String program, String... arguments) {
-    List<String> command = new ArrayList<>(List.of(wish.binDir().resolve(program).toString()));
+    List<String> command = new ArrayList<>(List.of(spec.binDir().resolve(program).toString()));
     command.addAll(List.of(arguments));
-    ProgramRunner.Ended ended = ProgramRunner.run(wish.user().run(command), "", LIMIT);
-    if (!ended.isGood()) {
+    ProgramRunner.Ended ended = ProgramRunner.run(spec.user().run(command), "", LIMIT);
+    if (!ended.succeeded()) {
       throw new CommandFailure(Exit.FAILED, program + " failed: " + ended.lastLine());
     }
   }
@@ -160,7 +160,7 @@ final class BareServer implements AutoCloseable {
         throw new CommandFailure(
             Exit.FAILED, "the WAL receiver of %s does not end".formatted(name));
       }
-      LockSupport.parkNanos(GLANCE.toNanos());
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }
     detachedAt =
         Lsn.parse(ask("select greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())"));
@@ -185,7 +185,7 @@ final class BareServer implements AutoCloseable {
       if (deadline - System.nanoTime() < 0) {
         return false;
       }
-      LockSupport.parkNanos(GLANCE.toNanos());
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }
     return true;
   }
@@ -241,6 +241,6 @@ final class BareServer implements AutoCloseable {
   @Override
   public void close() {
     closeSession();
-    NodePostgres.stop(wish.binDir(), wish.user(), data());
+    NodePostgres.stop(spec.binDir(), spec.user(), data());
   }
 }

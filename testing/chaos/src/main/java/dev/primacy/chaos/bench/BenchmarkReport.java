@@ -1,8 +1,8 @@
 package dev.primacy.chaos.bench;
 
+import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.MemoryUsage;
 import dev.primacy.chaos.Trial;
-import dev.primacy.chaos.FaultScenario;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;

@@ -58,8 +58,8 @@ public final class ClientsBench extends OneClusterBench {
   }
 
   @Override
-  public boolean measure(ClusterUnderTest ground) {
-    LocalCluster cluster = ground.cluster();
+  public boolean measure(ClusterUnderTest testbed) {
+    LocalCluster cluster = testbed.cluster();
     PGSimpleDataSource hostList = new PGSimpleDataSource();
     hostList.setUrl(cluster.connectionString().jdbc() + "&socketTimeout=" + socketTimeout);
     List<Gaps> all = new ArrayList<>();
@@ -67,7 +67,7 @@ public final class ClientsBench extends OneClusterBench {
         PooledWriter ours = new PooledWriter(source);
         PooledWriter theirs = new PooledWriter(hostList)) {
       for (int trial = 1; trial <= trials; trial++) {
-        all.add(failOver(ground, ours, theirs));
+        all.add(failOver(testbed, ours, theirs));
         out.println("failover " + trial + ": " + all.getLast());
       }
     }
@@ -76,18 +76,18 @@ public final class ClientsBench extends OneClusterBench {
     return true;
   }
 
-  private static Gaps failOver(ClusterUnderTest ground, PooledWriter ours, PooledWriter theirs) {
-    LocalCluster cluster = ground.cluster();
+  private static Gaps failOver(ClusterUnderTest testbed, PooledWriter ours, PooledWriter theirs) {
+    LocalCluster cluster = testbed.cluster();
     long _ = awaitWell(cluster);
     NodeId old = cluster.primary();
     Predicate<String> isOld = cluster.plan().node(old).postgres().host()::equals;
     long _ = ours.awaitWrite(isOld, PATIENCE);
     long _ = theirs.awaitWrite(isOld, PATIENCE);
     long struck = WallClock.millis();
-    ClusterUnderTest.Cure cure = ground.cutPower(old);
+    ClusterUnderTest.Repair repair = testbed.cutPower(old);
     long dataSource = ours.awaitWrite(isOld.negate(), PATIENCE) - struck;
     long hostList = theirs.awaitWrite(isOld.negate(), PATIENCE) - struck;
-    cure.apply();
+    repair.apply();
     long _ = awaitWell(cluster);
     return new Gaps(
         cluster.explain().getOperation().getConfirmedAtMillis() - struck, dataSource, hostList);

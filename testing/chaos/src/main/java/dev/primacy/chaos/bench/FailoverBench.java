@@ -1,10 +1,10 @@
 package dev.primacy.chaos.bench;
 
 import dev.primacy.chaos.ClusterUnderTest;
-import dev.primacy.chaos.Trial;
+import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.MemoryUsage;
 import dev.primacy.chaos.SetupCommand;
-import dev.primacy.chaos.FaultScenario;
+import dev.primacy.chaos.Trial;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.localcluster.PlaygroundDiscoveryDirectory;
@@ -90,25 +90,25 @@ final class FailoverBench implements Callable<Integer> {
     requireNew(directory);
     Path programs = PostgresPrograms.find().orElseThrow(FailoverBench::noPostgres);
     MachineInfo machine = MachineInfo.here();
-    LocalClusterLayout.Wish wish =
-        new LocalClusterLayout.Wish(directory, programs, OsUser.forCaller(), NODES, false);
-    SetupCommand.require(List.of("chown", wish.user().name(), directory.toString()), "");
-    rehearse(in(directory.resolve("rehearsal"), wish), out);
+    LocalClusterLayout.Spec spec =
+        new LocalClusterLayout.Spec(directory, programs, OsUser.forCaller(), NODES, false);
+    SetupCommand.require(List.of("chown", spec.user().name(), directory.toString()), "");
+    rehearse(in(directory.resolve("rehearsal"), spec), out);
     List<Duration> floor =
-        withoutFloor ? List.of() : PlainPostgresFailover.measure(wish, trials, out);
+        withoutFloor ? List.of() : PlainPostgresFailover.measure(spec, trials, out);
     SortedMap<FaultScenario, List<Trial.Result>> results = new TreeMap<>();
     MemoryUsage memory = MemoryUsage.NONE;
     // Each scenario gets a new cluster, because a hundred failovers leave a hundred timelines.
     for (FaultScenario scenario : scenarios.stream().distinct().toList()) {
       Path own = directory.resolve(scenario.name().toLowerCase(Locale.ROOT));
-      ClusterUnderTest ground = ClusterUnderTest.prepare(in(own, wish), scenario.needsNetworks());
-      Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(ground::close));
-      ground.cluster().start(START, out::println);
-      results.put(scenario, measure(scenario, ground));
-      memory = memory.orMore(MemoryUsage.of(ground.cluster()));
-      ground.close();
+      ClusterUnderTest testbed = ClusterUnderTest.prepare(in(own, spec), scenario.needsNetworks());
+      Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));
+      testbed.cluster().start(START, out::println);
+      results.put(scenario, measure(scenario, testbed));
+      memory = memory.orMore(MemoryUsage.of(testbed.cluster()));
+      testbed.close();
       if (results.values().stream().flatMap(List::stream).allMatch(result -> result.lost() == 0)) {
-        ground.cluster().removeFiles(); // otherwise the logs are needed
+        testbed.cluster().removeFiles(); // otherwise the logs are needed
       }
     }
     String tables =
@@ -129,13 +129,13 @@ final class FailoverBench implements Callable<Integer> {
   }
 
   /** Creates the JVM caches first, as in production. Without them, the first failover is slower. */
-  static void rehearse(LocalClusterLayout.Wish wish, PrintStream out) {
+  static void rehearse(LocalClusterLayout.Spec spec, PrintStream out) {
     if (StartupCacheTraining.isInUse() || !StartupCacheTraining.isWanted()) {
       return;
     }
     if (StartupCacheTraining.isPossible()) {
       StartupCacheTraining.run(
-          PlaygroundDiscoveryDirectory.of(System.getenv()), () -> wish, out::println);
+          PlaygroundDiscoveryDirectory.of(System.getenv()), () -> spec, out::println);
     } else {
       out.println(
           "this user may not write to the directory of the jars, so there is no"
@@ -159,16 +159,16 @@ final class FailoverBench implements Callable<Integer> {
     }
   }
 
-  private static LocalClusterLayout.Wish in(Path directory, LocalClusterLayout.Wish wish) {
-    return new LocalClusterLayout.Wish(
-        directory, wish.binDir(), wish.user(), wish.nodes(), wish.isAsync());
+  private static LocalClusterLayout.Spec in(Path directory, LocalClusterLayout.Spec spec) {
+    return new LocalClusterLayout.Spec(
+        directory, spec.binDir(), spec.user(), spec.nodes(), spec.isAsync());
   }
 
-  private List<Trial.Result> measure(FaultScenario scenario, ClusterUnderTest ground)
+  private List<Trial.Result> measure(FaultScenario scenario, ClusterUnderTest testbed)
       throws SQLException {
     List<Trial.Result> results = new ArrayList<>();
 
-    try (Trial trial = Trial.prepare(ground)) {
+    try (Trial trial = Trial.prepare(testbed)) {
       for (int i = 1; i <= trials; i++) {
         trial.arrange(scenario);
         IdleMachineWait.await();

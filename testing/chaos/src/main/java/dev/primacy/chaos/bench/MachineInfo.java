@@ -13,7 +13,8 @@ import java.util.stream.Stream;
  * @param load average load of the last minute before the start; it shows whether other work
  *     interfered
  */
-public record MachineInfo(String processor, int processors, long memoryMib, String system, double load) {
+public record MachineInfo(
+    String processor, int processors, long memoryMib, String system, double load) {
 
   private static final long KIB_PER_MIB = 1024;
 

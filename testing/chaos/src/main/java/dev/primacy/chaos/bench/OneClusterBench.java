@@ -45,7 +45,7 @@ public abstract class OneClusterBench implements Callable<Integer> {
   }
 
   /** Prints the figures, and returns whether the cluster did all that it must. */
-  abstract boolean measure(ClusterUnderTest ground) throws IOException, SQLException;
+  abstract boolean measure(ClusterUnderTest testbed) throws IOException, SQLException;
 
   @Override
   public Integer call() throws IOException, SQLException {
@@ -54,24 +54,24 @@ public abstract class OneClusterBench implements Callable<Integer> {
         dir == null ? Files.createTempDirectory("primacy-bench-") : dir.toAbsolutePath();
     FailoverBench.requireNew(directory);
     Path programs = PostgresPrograms.find().orElseThrow(FailoverBench::noPostgres);
-    LocalClusterLayout.Wish wish =
-        new LocalClusterLayout.Wish(
+    LocalClusterLayout.Spec spec =
+        new LocalClusterLayout.Spec(
             directory,
             programs,
             OsUser.forCaller(),
             NODES,
             false,
-            LocalClusterLayout.Wish.ANY_NUMBER,
+            LocalClusterLayout.Spec.ANY_NUMBER,
             needsTls());
-    FailoverBench.rehearse(wish, out); // it removes the directory again
-    ClusterUnderTest ground = ClusterUnderTest.prepare(wish, needsNetworks());
-    Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(ground::close));
+    FailoverBench.rehearse(spec, out); // it removes the directory again
+    ClusterUnderTest testbed = ClusterUnderTest.prepare(spec, needsNetworks());
+    Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));
     out.println(MachineInfo.here());
-    ground.cluster().start(PATIENCE, out::println);
-    boolean isGood = measure(ground);
-    ground.close();
+    testbed.cluster().start(PATIENCE, out::println);
+    boolean isGood = measure(testbed);
+    testbed.close();
     if (isGood) {
-      ground.cluster().removeFiles(); // otherwise the logs are needed
+      testbed.cluster().removeFiles(); // otherwise the logs are needed
     }
     return isGood ? Exit.DONE.code() : Exit.FAILED.code();
   }

@@ -57,18 +57,18 @@ final class PlainPostgresFailover implements AutoCloseable {
   }
 
   /** Returns the write gaps that one client observes. */
-  static List<Duration> measure(LocalClusterLayout.Wish wish, int trials, PrintStream out)
+  static List<Duration> measure(LocalClusterLayout.Spec spec, int trials, PrintStream out)
       throws IOException, SQLException {
-    Path directory = Files.createDirectories(wish.directory().resolve("floor"));
+    Path directory = Files.createDirectories(spec.directory().resolve("floor"));
     String password = UUID.randomUUID().toString();
     Files.writeString(directory.resolve("password"), password);
     Files.writeString(directory.resolve("passfile"), "*:*:*:*:" + password + "\n");
     SetupCommand.require(List.of("chmod", "600", directory + "/passfile"), "");
     SetupCommand.require(
-        List.of("chown", "-R", wish.user().name(), wish.directory().toString()), "");
+        List.of("chown", "-R", spec.user().name(), spec.directory().toString()), "");
     List<BareServer> servers =
         IntStream.range(0, SERVERS)
-            .mapToObj(i -> new BareServer(wish, directory, "bare" + i))
+            .mapToObj(i -> new BareServer(spec, directory, "bare" + i))
             .toList();
     Runtime.getRuntime()
         .addShutdownHook(Thread.ofPlatform().unstarted(() -> servers.forEach(BareServer::close)));
@@ -93,12 +93,12 @@ final class PlainPostgresFailover implements AutoCloseable {
   private Duration trial(int number) throws SQLException {
     IdleMachineWait.await(); // as before each fault that is compared with it
     require(writer.awaitMore(ROWS_BEFORE, LIMIT), "does not write");
-    List<BareServer> recruits = servers.stream().filter(s -> s != primary).toList();
+    List<BareServer> candidates = servers.stream().filter(s -> s != primary).toList();
     primary.kill();
-    recruit(recruits);
+    detachAll(candidates);
     BareServer best =
-        recruits.stream().max(Comparator.comparing(BareServer::detachedAt)).orElseThrow();
-    for (BareServer other : recruits) {
+        candidates.stream().max(Comparator.comparing(BareServer::detachedAt)).orElseThrow();
+    for (BareServer other : candidates) {
       if (other != best) {
         other.follow(best);
       }
@@ -117,13 +117,13 @@ final class PlainPostgresFailover implements AutoCloseable {
     }
   }
 
-  private static void recruit(List<BareServer> recruits) throws SQLException {
+  private static void detachAll(List<BareServer> candidates) throws SQLException {
     try (ExecutorService together = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<Void>> results = new ArrayList<>();
-      for (BareServer recruit : recruits) {
+      for (BareServer candidate : candidates) {
         results.add(
             together.submit(() -> {
-              recruit.detach();
+              candidate.detach();
               return null;
             }));
       }
@@ -131,7 +131,7 @@ final class PlainPostgresFailover implements AutoCloseable {
         result.get();
       }
     } catch (ExecutionException e) {
-      throw new SQLException("a standby was not recruited", e.getCause());
+      throw new SQLException("a standby was not detached", e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new CommandFailure(Exit.FAILED, "interrupted");
@@ -143,7 +143,7 @@ final class PlainPostgresFailover implements AutoCloseable {
    */
   private void repair() throws SQLException {
     for (BareServer server : servers) {
-      if (!server.lives()) {
+      if (!server.isAlive()) {
         server.copyFrom(primary);
       }
       server.warmUp();

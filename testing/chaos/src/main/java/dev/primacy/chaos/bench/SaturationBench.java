@@ -39,12 +39,12 @@ public final class SaturationBench extends OneClusterBench {
   }
 
   @Override
-  boolean measure(ClusterUnderTest ground) throws SQLException {
-    return measure(ground, Duration.ofMinutes(minutes));
+  boolean measure(ClusterUnderTest testbed) throws SQLException {
+    return measure(testbed, Duration.ofMinutes(minutes));
   }
 
-  public boolean measure(ClusterUnderTest ground, Duration length) throws SQLException {
-    LocalCluster cluster = ground.cluster();
+  public boolean measure(ClusterUnderTest testbed, Duration length) throws SQLException {
+    LocalCluster cluster = testbed.cluster();
 
     long epoch = awaitWell(cluster);
     double load = 0;

@@ -1,9 +1,9 @@
 package dev.primacy.chaos.bench;
 
-import dev.primacy.chaos.CpuQuota;
-import dev.primacy.chaos.ClusterUnderTest;
 import static java.util.stream.Collectors.joining;
 
+import dev.primacy.chaos.ClusterUnderTest;
+import dev.primacy.chaos.CpuQuota;
 import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalCluster;
@@ -58,8 +58,8 @@ final class SlowHostsBench extends OneClusterBench {
   }
 
   @Override
-  boolean measure(ClusterUnderTest ground) throws IOException, SQLException {
-    LocalCluster cluster = ground.cluster();
+  boolean measure(ClusterUnderTest testbed) throws IOException, SQLException {
+    LocalCluster cluster = testbed.cluster();
     long epoch = awaitWell(cluster);
     List<Object> directories = dataDirectories(cluster);
     List<PlannedNode> nodes = cluster.plan().nodes();
@@ -135,7 +135,9 @@ final class SlowHostsBench extends OneClusterBench {
         "%5.1f s  primacy %s: %s%n",
         (System.nanoTime() - began) / 1e9,
         String.join(" ", words),
-        ended.isGood() ? ended.lastLine() : "FAILED\n" + ended.output().indent(9).stripTrailing());
-    return ended.isGood();
+        ended.succeeded()
+            ? ended.lastLine()
+            : "FAILED\n" + ended.output().indent(9).stripTrailing());
+    return ended.succeeded();
   }
 }

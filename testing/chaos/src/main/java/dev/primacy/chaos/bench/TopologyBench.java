@@ -1,10 +1,10 @@
 package dev.primacy.chaos.bench;
 
-import dev.primacy.chaos.ManagerMetricPages;
+import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.chaos.ClusterUnderTest;
+import dev.primacy.chaos.ManagerMetricPages;
 import dev.primacy.chaos.MemoryUsage;
 import dev.primacy.chaos.VerdictPoller;
-import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.chaos.bench.Subscribers.Informed;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalCluster;
@@ -68,8 +68,8 @@ public final class TopologyBench extends OneClusterBench {
   }
 
   @Override
-  public boolean measure(ClusterUnderTest ground) throws IOException {
-    LocalCluster cluster = ground.cluster();
+  public boolean measure(ClusterUnderTest testbed) throws IOException {
+    LocalCluster cluster = testbed.cluster();
     long epoch = awaitWell(cluster);
     long memory = MemoryUsage.of(cluster).managers();
     try (Subscribers all =
@@ -78,7 +78,7 @@ public final class TopologyBench extends OneClusterBench {
       connect(cluster, all, epoch);
       ManagerMetricPages connected = ManagerMetricPages.of(cluster);
       long memoryWhenConnected = MemoryUsage.of(cluster).managers();
-      long dropped = switchOver(ground, all);
+      long dropped = switchOver(testbed, all);
       long failovers = awaitWell(cluster) - epoch - trials;
       out.printf(
           "the primary's agent while they connected: %s%nthe primary's agent afterwards: %s%n",
@@ -88,7 +88,7 @@ public final class TopologyBench extends OneClusterBench {
           "largest manager: %d MiB before, %d MiB when all had connected, %d MiB now%n",
           memory, memoryWhenConnected, MemoryUsage.of(cluster).managers());
       out.printf("needless failovers: %d; dropped subscribers: %d%n", failovers, dropped);
-      return failovers == 0 && dropped == 0 && (!losesHost || loseHost(ground, all));
+      return failovers == 0 && dropped == 0 && (!losesHost || loseHost(testbed, all));
     }
   }
 
@@ -108,13 +108,13 @@ public final class TopologyBench extends OneClusterBench {
   }
 
   /** Runs all trials. Returns how often a subscriber lost its call meanwhile. */
-  private long switchOver(ClusterUnderTest ground, Subscribers all) throws IOException {
-    LocalCluster cluster = ground.cluster();
+  private long switchOver(ClusterUnderTest testbed, Subscribers all) throws IOException {
+    LocalCluster cluster = testbed.cluster();
     List<Long> delays = new ArrayList<>();
     long dropped = 0;
     long epoch = awaitWell(cluster);
     for (int trial = 1; trial <= trials; trial++) {
-      cluster.switchover(ground.standby(_ -> true));
+      cluster.switchover(testbed.standby(_ -> true));
       List<Informed> informed = all.awaitEpoch(epoch + 1, PATIENCE);
       epoch = awaitWell(cluster);
       OperationRecord switchover = cluster.explain().getOperation();
@@ -130,15 +130,15 @@ public final class TopologyBench extends OneClusterBench {
   }
 
   /** Returns whether one failover was enough. */
-  private boolean loseHost(ClusterUnderTest ground, Subscribers all) throws IOException {
-    LocalCluster cluster = ground.cluster();
+  private boolean loseHost(ClusterUnderTest testbed, Subscribers all) throws IOException {
+    LocalCluster cluster = testbed.cluster();
     long epoch = awaitWell(cluster);
     NodeId primary = cluster.primary();
     out.printf(
         "killing the primary and %s; times count from now%n",
-        ground.isLeaderBesidePrimary() ? "the leading manager" : "a following manager");
+        testbed.isLeaderBesidePrimary() ? "the leading manager" : "a following manager");
     long killed = WallClock.millis();
-    ClusterUnderTest.Cure restart = ground.killHost(primary);
+    ClusterUnderTest.Repair restart = testbed.killHost(primary);
     try {
       List<Informed> informed = all.awaitEpoch(epoch + 1, PATIENCE);
       out.printf(

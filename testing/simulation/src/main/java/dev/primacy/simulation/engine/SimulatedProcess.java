@@ -9,8 +9,8 @@ import java.util.Deque;
  */
 public final class SimulatedProcess {
 
-  private final Clockwork clock;
-  private final Dice dice;
+  private final EventScheduler clock;
+  private final SeededRandom random;
   private final long pause;
   private final Deque<Runnable> backlog = new ArrayDeque<>();
   private boolean frozen;
@@ -20,9 +20,9 @@ public final class SimulatedProcess {
   /**
    * @param pause longest time between two such delayed actions, in microseconds
    */
-  public SimulatedProcess(Clockwork clock, Dice dice, long pause) {
+  public SimulatedProcess(EventScheduler clock, SeededRandom random, long pause) {
     this.clock = clock;
-    this.dice = dice;
+    this.random = random;
     this.pause = pause;
   }
 
@@ -58,7 +58,7 @@ public final class SimulatedProcess {
     }
     catchingUp = true;
     clock.after(
-        dice.between(1, pause),
+        random.between(1, pause),
         () -> {
           catchingUp = false;
           if (!frozen && !ended) {

@@ -10,14 +10,14 @@ import java.util.function.Supplier;
  */
 public final class Trace {
 
-  private final Clockwork clock;
+  private final EventScheduler clock;
   private final int kept;
   private final ArrayDeque<String> lines = new ArrayDeque<>();
 
   /**
    * @param kept number of lines to keep; 0 switches the trace off
    */
-  public Trace(Clockwork clock, int kept) {
+  public Trace(EventScheduler clock, int kept) {
     this.clock = clock;
     this.kept = kept;
   }

@@ -11,7 +11,7 @@ public interface GlobalObserver {
   void acknowledged(SimulatedHost host, SimulatedWalRecord record, boolean asked);
 
   /** A server acknowledged a commit only because another program used a standby's name. */
-  default void acknowledgedByStranger(SimulatedHost host, SimulatedWalRecord record) {}
+  default void acknowledgedByForeignStandby(SimulatedHost host, SimulatedWalRecord record) {}
 
   /**
    * A primary accepted a standby's report that it flushed up to {@code claimed}. The standby really

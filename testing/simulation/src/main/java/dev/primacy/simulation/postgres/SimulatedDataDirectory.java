@@ -2,13 +2,13 @@ package dev.primacy.simulation.postgres;
 
 import static dev.primacy.core.safeguard.Safeguard.TIMELINE_IDS;
 
-import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.wal.Position;
-import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.core.safeguard.Safeguards;
-import dev.primacy.simulation.engine.Dice;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
+import dev.primacy.simulation.engine.SeededRandom;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -107,13 +107,13 @@ final class SimulatedDataDirectory {
    *
    * <p>Without IDs, its WAL would pass for that of the ordered timeline with the same number.
    */
-  Timeline timelineAfterPromotion(Dice dice, Safeguards safeguards) {
+  Timeline timelineAfterPromotion(SeededRandom random, Safeguards safeguards) {
     int number = newestTimeline() + 1;
     if (safeguards.isOff(TIMELINE_IDS)) {
       return new Timeline(number, number);
     }
     return next.filter(planned -> planned.number() == number)
-        .orElseGet(() -> new Timeline(number, dice.between(1L << 32, 1L << 62)));
+        .orElseGet(() -> new Timeline(number, random.between(1L << 32, 1L << 62)));
   }
 
   /**

@@ -8,7 +8,6 @@ import static dev.primacy.core.safeguard.Safeguard.SENTINEL_RULE_ON_STANDBY;
 import static dev.primacy.core.safeguard.Safeguard.START_AS_STANDBY;
 import static dev.primacy.core.safeguard.Safeguard.TIMELINE_NUMBER_IS_EPOCH;
 
-import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Checkpoint;
@@ -22,6 +21,7 @@ import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.LocalEffect.StopCleanly;
 import dev.primacy.core.node.LocalEffect.WriteMarker;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.simulation.postgres.SimulatedEffectAttempt.Outcome;
 import dev.primacy.simulation.postgres.SimulatedEffectAttempt.Part;
 import java.util.List;
@@ -72,7 +72,7 @@ final class SimulatedEffectSteps {
           if (disk == null) {
             disk =
                 new SimulatedDataDirectory(
-                    host.dice().between(1, 1L << 40), SimulatedWalRecord.initial());
+                    host.random().between(1, 1L << 40), SimulatedWalRecord.initial());
             disk.token = OptionalLong.of(token);
             disk.founding = true;
             host.disk(disk);
@@ -133,7 +133,7 @@ final class SimulatedEffectSteps {
 
   private List<Part> stop() {
     return List.of(() -> {
-      if (host.isStubborn()) {
+      if (host.survivesSignals()) {
         return Outcome.WAIT;
       }
       host.killServer();
@@ -330,12 +330,12 @@ final class SimulatedEffectSteps {
         onPrimary(primary -> {
           if (server.wantsMarker(effect.epoch())) {
             server.markerUnderWay(effect.epoch());
-            long life = primary.life();
+            long incarnation = primary.incarnation();
             primary.commit(
                 new SimulatedWalRecord.Payload.Marker(effect.epoch()),
-                () -> server.markerAcknowledged(effect.epoch(), life));
+                () -> server.markerAcknowledged(effect.epoch(), incarnation));
             if (host.safeguards().isOff(MARKER_NEEDS_ACKNOWLEDGEMENT)) {
-              server.markerAcknowledged(effect.epoch(), life);
+              server.markerAcknowledged(effect.epoch(), incarnation);
             }
           }
           return Outcome.DONE;
@@ -381,7 +381,7 @@ final class SimulatedEffectSteps {
         () -> source(effect.source()).isPresent() ? Outcome.DONE : Outcome.FAILED,
         () ->
             onDisk(disk -> {
-              if (host.isPrimary() || host.isStubborn()) {
+              if (host.isPrimary() || host.survivesSignals()) {
                 return Outcome.FAILED;
               }
               host.killServer();

@@ -4,8 +4,8 @@ import static dev.primacy.core.safeguard.Safeguard.SENTINEL_RULE_ON_STANDBY;
 
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.safeguard.Safeguards;
-import dev.primacy.simulation.engine.Clockwork;
-import dev.primacy.simulation.engine.Dice;
+import dev.primacy.simulation.engine.EventScheduler;
+import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.engine.Trace;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 public final class SimulatedHost {
 
   private final NodeId id;
-  private final Clockwork clock;
-  private final Dice dice;
+  private final EventScheduler clock;
+  private final SeededRandom random;
   private final Trace trace;
   private final SimulatedServerNetwork near;
   private final GlobalObserver witness;
@@ -24,7 +24,7 @@ public final class SimulatedHost {
   private final Safeguards safeguards;
 
   /** How a running server reacts to a new connection. */
-  public enum Door {
+  public enum PortState {
     OPEN,
     /** It rejects the connection, because there are too many. */
     FULL,
@@ -34,22 +34,22 @@ public final class SimulatedHost {
     MUTE
   }
 
-  private Door door = Door.OPEN;
+  private PortState portState = PortState.OPEN;
   private long answersSince;
   private @Nullable SimulatedDataDirectory disk;
   private boolean halfRewound;
   private @Nullable SimulatedInstance instance;
   private @Nullable SimulatedDataDirectory backup;
-  private boolean stubborn;
-  private long lives;
+  private boolean survivesSignals;
+  private long incarnations;
   private long losses;
   private Optional<SimulatedWalRecord> lostWal = Optional.empty();
   private Runnable onEnd = () -> {};
 
   public SimulatedHost(
       NodeId id,
-      Clockwork clock,
-      Dice dice,
+      EventScheduler clock,
+      SeededRandom random,
       Trace trace,
       SimulatedServerNetwork near,
       GlobalObserver witness,
@@ -57,7 +57,7 @@ public final class SimulatedHost {
       Safeguards safeguards) {
     this.id = id;
     this.clock = clock;
-    this.dice = dice;
+    this.random = random;
     this.trace = trace;
     this.near = near;
     this.witness = witness;
@@ -87,9 +87,9 @@ public final class SimulatedHost {
     return running().filter(i -> !i.isFrozen()).isPresent();
   }
 
-  public void door(Door next) {
-    answersSince = door == Door.MUTE ? clock.micros() : answersSince;
-    door = next;
+  public void portState(PortState next) {
+    answersSince = portState == PortState.MUTE ? clock.micros() : answersSince;
+    portState = next;
   }
 
   /**
@@ -97,11 +97,11 @@ public final class SimulatedHost {
    * while they are not.
    */
   public long answersSince() {
-    return door == Door.MUTE ? Long.MAX_VALUE : answersSince;
+    return portState == PortState.MUTE ? Long.MAX_VALUE : answersSince;
   }
 
-  public Door door() {
-    return door;
+  public PortState portState() {
+    return portState;
   }
 
   /**
@@ -209,7 +209,7 @@ public final class SimulatedHost {
   }
 
   public void thaw() {
-    stubborn = false;
+    survivesSignals = false;
     if (instance != null && instance.isFrozen()) {
       instance.thaw();
     }
@@ -218,7 +218,7 @@ public final class SimulatedHost {
   /** Freezes the server so that no signal reaches it. It cannot even be killed until it thaws. */
   public void freezeBeyondSignals() {
     freeze();
-    stubborn = instance != null;
+    survivesSignals = instance != null;
   }
 
   public void holdReplay(SimulatedReplayBlockReason hold) {
@@ -341,9 +341,9 @@ public final class SimulatedHost {
       throw new IllegalStateException("nothing to start on " + id);
     }
     disk.cleanEnd = Optional.empty();
-    SimulatedInstance next = new SimulatedInstance(this, disk, ++lives, asStandby);
+    SimulatedInstance next = new SimulatedInstance(this, disk, ++incarnations, asStandby);
     instance = next;
-    stubborn = false;
+    survivesSignals = false;
     next.start();
     return next;
   }
@@ -371,16 +371,16 @@ public final class SimulatedHost {
     disk = next;
   }
 
-  boolean isStubborn() {
-    return stubborn;
+  boolean survivesSignals() {
+    return survivesSignals;
   }
 
-  Clockwork clock() {
+  EventScheduler clock() {
     return clock;
   }
 
-  Dice dice() {
-    return dice;
+  SeededRandom random() {
+    return random;
   }
 
   Trace trace() {
@@ -455,12 +455,13 @@ public final class SimulatedHost {
 
     /** Streams under a standby's name, like {@code pg_receivewal --synchronous}. */
     public void streamAs(String applicationName) {
-      running().ifPresent(i -> i.sync().strangers().add(applicationName));
+      running().ifPresent(i -> i.sync().foreignStandbys().add(applicationName));
     }
 
     /** Ends a stream that {@link #streamAs} began. */
     public void endStream(String applicationName) {
-      Optional.ofNullable(instance).ifPresent(i -> i.sync().strangers().remove(applicationName));
+      Optional.ofNullable(instance)
+          .ifPresent(i -> i.sync().foreignStandbys().remove(applicationName));
     }
 
     /** Hides the data directory of a server that is down, like a volume that is mounted late. */
@@ -486,7 +487,7 @@ public final class SimulatedHost {
           .ifPresent(server -> {
             if (server.isRecovering()) {
               server.disk().upstream = Optional.empty();
-            } else if (dice.chance(0.5)) {
+            } else if (random.chance(0.5)) {
               server.disk().synchronousCommit = false;
             } else {
               server.disk().names = SimulatedSyncStandbyNames.SENTINEL;

@@ -1,7 +1,7 @@
 package dev.primacy.simulation.postgres;
 
 import dev.primacy.core.wal.Timeline;
-import dev.primacy.simulation.engine.Dice;
+import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.engine.SimulatedProcess;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,7 +11,7 @@ final class SimulatedInstance {
 
   private final SimulatedHost host;
   private final SimulatedDataDirectory disk;
-  private final long life;
+  private final long incarnation;
   private final SimulatedSyncWait sync;
   private final List<SimulatedReplicationConnection> links = new ArrayList<>();
   private final SimulatedProcess process;
@@ -25,21 +25,21 @@ final class SimulatedInstance {
   private final SimulatedStartupProcess recovery;
 
   SimulatedInstance(
-      SimulatedHost host, SimulatedDataDirectory disk, long life, boolean recovering) {
+      SimulatedHost host, SimulatedDataDirectory disk, long incarnation, boolean recovering) {
     this.host = host;
     this.disk = disk;
-    this.life = life;
-    this.process = new SimulatedProcess(host.clock(), host.dice(), host.pace().flush());
+    this.incarnation = incarnation;
+    this.process = new SimulatedProcess(host.clock(), host.random(), host.pace().flush());
     this.recovering = recovering;
     this.sync = new SimulatedSyncWait(this, !disk.names.asksNobody());
     // Recovery begins at the last checkpoint.
-    SimulatedWalRecord from = recovering ? disk.written.back(host.dice().below(6)) : disk.written;
+    SimulatedWalRecord from = recovering ? disk.written.back(host.random().below(6)) : disk.written;
     this.recovery = new SimulatedStartupProcess(this, from);
   }
 
   void start() {
     later(
-        host.dice().mostly(pace().start(), pace().start() * 8),
+        host.random().mostly(pace().start(), pace().start() * 8),
         () -> {
           ready = true;
           worksSince = host.clock().micros();
@@ -76,7 +76,7 @@ final class SimulatedInstance {
   void orphan() {
     orphaned = true;
     for (SimulatedReplicationConnection link : List.copyOf(links)) {
-      if (host.dice().chance(0.3)) {
+      if (host.random().chance(0.3)) {
         link.endSender();
       }
     }
@@ -87,7 +87,7 @@ final class SimulatedInstance {
       return;
     }
     SimulatedWalRecord survives = disk.written;
-    while (survives != disk.flushed && host.dice().chance(0.5)) {
+    while (survives != disk.flushed && host.random().chance(0.5)) {
       survives = survives.back(1);
     }
     disk.written = survives;
@@ -152,7 +152,7 @@ final class SimulatedInstance {
     SimulatedWalRecord record = disk.written.followedBy(content, disk.written.timeline(), bytes);
     disk.written = record;
     later(
-        host.dice().mostly(pace().flush(), pace().flush() * 10),
+        host.random().mostly(pace().flush(), pace().flush() * 10),
         () -> {
           if (disk.flushed.end() < record.end()) {
             disk.flushed = record;
@@ -168,7 +168,7 @@ final class SimulatedInstance {
     if (pace().promotion() == 0) {
       endPromotion();
     } else {
-      later(pace().replay() + dice().between(1, pace().promotion()), this::endPromotion);
+      later(pace().replay() + random().between(1, pace().promotion()), this::endPromotion);
     }
   }
 
@@ -185,7 +185,7 @@ final class SimulatedInstance {
   /** Continues as a primary, on a timeline with the next number that no history file takes. */
   SimulatedWalRecord leaveRecovery() {
     recovery.endReceiver();
-    Timeline timeline = disk.timelineAfterPromotion(host.dice(), host.safeguards());
+    Timeline timeline = disk.timelineAfterPromotion(host.random(), host.safeguards());
     SimulatedWalRecord first =
         disk.written.followedBy(new SimulatedWalRecord.Payload.Promotion(), timeline);
     disk.written = first;
@@ -233,8 +233,8 @@ final class SimulatedInstance {
   /** SIGHUP: each process reads the files when it gets to it. */
   void reload() {
     links.forEach(SimulatedReplicationConnection::reload);
-    later(host.dice().mostly(pace().reload(), pace().reload() * 20), () -> sync.load(disk.names));
-    later(host.dice().mostly(pace().reload(), pace().reload() * 5), recovery::reconsiderUpstream);
+    later(host.random().mostly(pace().reload(), pace().reload() * 20), () -> sync.load(disk.names));
+    later(host.random().mostly(pace().reload(), pace().reload() * 5), recovery::reconsiderUpstream);
   }
 
   /**
@@ -255,8 +255,8 @@ final class SimulatedInstance {
     return disk;
   }
 
-  long life() {
-    return life;
+  long incarnation() {
+    return incarnation;
   }
 
   SimulatedSyncWait sync() {
@@ -312,8 +312,8 @@ final class SimulatedInstance {
     return host.pace();
   }
 
-  Dice dice() {
-    return host.dice();
+  SeededRandom random() {
+    return host.random();
   }
 
   SimulatedServerNetwork near() {

@@ -71,7 +71,7 @@ final class SimulatedReplicationConnection {
   /** The walsender reads the settings again. */
   void reload() {
     upstream.later(
-        upstream.dice().mostly(upstream.pace().reload(), upstream.pace().reload() * 20),
+        upstream.random().mostly(upstream.pace().reload(), upstream.pace().reload() * 20),
         () -> {
           loaded = upstream.disk().names;
           upstream.sync().release(this);
@@ -83,7 +83,7 @@ final class SimulatedReplicationConnection {
       return;
     }
     shipping = true;
-    upstream.later(upstream.dice().between(1, upstream.pace().flush()), this::shipNow);
+    upstream.later(upstream.random().between(1, upstream.pace().flush()), this::shipNow);
   }
 
   private void shipNow() {
@@ -97,9 +97,9 @@ final class SimulatedReplicationConnection {
       upstream.later(upstream.pace().retry(), this::shipNow);
       return;
     }
-    boolean whole = end.end() - sent <= SimulatedWalRecord.BYTES || !upstream.dice().chance(0.3);
+    boolean whole = end.end() - sent <= SimulatedWalRecord.BYTES || !upstream.random().chance(0.3);
     SimulatedWalRecord part = whole ? end : end.back(1);
-    long partBytes = whole ? 0 : upstream.dice().between(1, end.end() - part.end() - 1);
+    long partBytes = whole ? 0 : upstream.random().between(1, end.end() - part.end() - 1);
     if (part.end() > sent) {
       sent = part.end();
       long now = upstream.host().clock().micros();

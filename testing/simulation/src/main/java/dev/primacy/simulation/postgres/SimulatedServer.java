@@ -6,13 +6,13 @@ import static dev.primacy.core.safeguard.Safeguard.REPLAY_BEFORE_COUNTING;
 import static dev.primacy.core.safeguard.Safeguard.SENTINEL_RULE_ON_STANDBY;
 
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Loaded;
 import dev.primacy.core.node.ObservedServer.Walsender;
+import dev.primacy.core.wal.Lsn;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -35,7 +35,7 @@ public final class SimulatedServer implements LocalServer {
   private boolean acting; // whether an attempt of the agent is in progress
 
   // The following facts were verified for one start of the server, and are void after the next.
-  private long life;
+  private long incarnation;
   private Optional<Loaded> loaded = Optional.empty();
   private Optional<SimulatedSyncStandbyNames> loadedNames = Optional.empty();
   private Epoch marker = Epoch.NONE;
@@ -48,9 +48,9 @@ public final class SimulatedServer implements LocalServer {
   }
 
   @Override
-  public LocalFacts look() {
+  public LocalFacts observe() {
     revertSettings();
-    LocalFacts facts = observe().withRewindPending(isRewindPending());
+    LocalFacts facts = currentFacts().withRewindPending(isRewindPending());
     if (facts.server() instanceof ObservedServer.Standby standby && !acting) {
       keepSentinel();
       if ((standby.upstream().isPresent() || !standby.settled()) && !standby.receiving()) {
@@ -101,11 +101,11 @@ public final class SimulatedServer implements LocalServer {
         : trouble.filter(words -> words.startsWith("Rewind")).isPresent();
   }
 
-  private LocalFacts observe() {
+  private LocalFacts currentFacts() {
     SimulatedDataDirectory disk = host.disk();
     SimulatedInstance instance = host.instance();
-    if (instance == null || instance.life() != life) {
-      forget(instance == null ? 0 : instance.life());
+    if (instance == null || instance.incarnation() != incarnation) {
+      forget(instance == null ? 0 : instance.incarnation());
     }
     if (disk == null || disk.founding) {
       return nothing();
@@ -116,15 +116,15 @@ public final class SimulatedServer implements LocalServer {
     return new LocalFacts(
         OptionalLong.of(disk.systemId),
         disk.token,
-        instance == null || instance.isOrphaned() ? 0 : instance.life(),
+        instance == null || instance.isOrphaned() ? 0 : instance.incarnation(),
         true,
         server(disk, instance),
         trouble.or(() -> heldUp(disk, instance)));
   }
 
   /** Observes the server as if it gave no answer in time, if it is running. */
-  public LocalFacts lookInVain() {
-    LocalFacts facts = observe();
+  public LocalFacts observeWithoutAnswer() {
+    LocalFacts facts = currentFacts();
     return switch (facts.server()) {
       case ObservedServer.Standby _, ObservedServer.Primary _ ->
           facts.with(new ObservedServer.Unresponsive("no answer"));
@@ -164,10 +164,10 @@ public final class SimulatedServer implements LocalServer {
     if (!instance.isReady() || instance.isFrozen() || instance.isStopping()) {
       return new ObservedServer.Unresponsive(instance.isReady() ? "no answer" : "starting");
     }
-    if (host.door() != SimulatedHost.Door.OPEN && connectedTo != instance.life()) {
+    if (host.portState() != SimulatedHost.PortState.OPEN && connectedTo != instance.incarnation()) {
       return new ObservedServer.Unresponsive("no session");
     }
-    connectedTo = instance.life();
+    connectedTo = instance.incarnation();
     return instance.isRecovering() ? standby(disk, instance) : primary(disk, instance);
   }
 
@@ -203,9 +203,10 @@ public final class SimulatedServer implements LocalServer {
         instance.links().stream()
             .filter(l -> !l.isSilent())
             .map(l -> walsender(l.name(), l.isStreaming(), upTo(disk, l.flushed())));
-    Stream<Walsender> strangers =
-        instance.sync().strangers().stream().map(name -> walsender(name, true, disk.flushed.end()));
-    List<Walsender> walsenders = Stream.concat(standbys, strangers).toList();
+    Stream<Walsender> foreignStandbys =
+        instance.sync().foreignStandbys().stream()
+            .map(name -> walsender(name, true, disk.flushed.end()));
+    List<Walsender> walsenders = Stream.concat(standbys, foreignStandbys).toList();
     return new ObservedServer.Primary(
         disk.flushed.lineage(),
         disk.flushed.lsn(),
@@ -234,7 +235,7 @@ public final class SimulatedServer implements LocalServer {
 
   /** Begins an attempt. The caller runs its parts one at a time. */
   public SimulatedEffectAttempt begin(LocalEffect effect) {
-    LocalFacts _ = observe();
+    LocalFacts _ = currentFacts();
     acting = true;
     return effects.attempt(effect);
   }
@@ -288,14 +289,14 @@ public final class SimulatedServer implements LocalServer {
     markerUnderWay = epoch;
   }
 
-  void markerAcknowledged(Epoch epoch, long ofLife) {
-    if (ofLife == life && marker.isBefore(epoch)) {
+  void markerAcknowledged(Epoch epoch, long ofIncarnation) {
+    if (ofIncarnation == incarnation && marker.isBefore(epoch)) {
       marker = epoch;
     }
   }
 
   private void forget(long next) {
-    life = next;
+    incarnation = next;
     loaded = Optional.empty();
     loadedNames = Optional.empty();
     marker = Epoch.NONE;

@@ -130,7 +130,7 @@ final class SimulatedStartupProcess {
     }
     replaying = true;
     server.later(
-        server.dice().mostly(server.pace().replay(), server.pace().replay() * 10),
+        server.random().mostly(server.pace().replay(), server.pace().replay() * 10),
         () -> {
           replaying = false;
           if (goesOn() && !isHeld()) {

@@ -22,7 +22,7 @@ final class SimulatedSyncWait {
   private final List<Waiter> waiters = new ArrayList<>();
   // Names of streams that do not come from a server, such as pg_receivewal. They acknowledge all
   // WAL that they receive.
-  private final List<String> strangers = new ArrayList<>();
+  private final List<String> foreignStandbys = new ArrayList<>();
   private boolean defined;
   private long released;
   // What the standbys would have released without the strangers.
@@ -47,14 +47,14 @@ final class SimulatedSyncWait {
       acknowledge(new Waiter(record, acknowledged));
     } else {
       waiters.add(new Waiter(record, acknowledged));
-      if (!strangers.isEmpty()) {
+      if (!foreignStandbys.isEmpty()) {
         release(server.disk().names);
       }
     }
   }
 
-  List<String> strangers() {
-    return strangers;
+  List<String> foreignStandbys() {
+    return foreignStandbys;
   }
 
   /** The checkpointer reads the setting. */
@@ -85,7 +85,7 @@ final class SimulatedSyncWait {
       }
     }
     releasedByStandbys = Math.max(releasedByStandbys, reachedBy(loaded.required(), positions));
-    for (String name : strangers) {
+    for (String name : foreignStandbys) {
       if (loaded.names(name)) {
         positions.add(server.disk().flushed.end());
       }
@@ -108,7 +108,7 @@ final class SimulatedSyncWait {
   private void acknowledge(Waiter waiter) {
     long end = waiter.record.end();
     if (releasedByStandbys < end && end <= released) {
-      server.host().witness().acknowledgedByStranger(server.host(), waiter.record);
+      server.host().witness().acknowledgedByForeignStandby(server.host(), waiter.record);
     } else {
       server.host().witness().acknowledged(server.host(), waiter.record, defined);
     }

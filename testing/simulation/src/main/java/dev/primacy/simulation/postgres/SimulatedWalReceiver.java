@@ -2,9 +2,9 @@ package dev.primacy.simulation.postgres;
 
 import static dev.primacy.core.safeguard.Safeguard.ONE_STREAM_PER_STANDBY;
 
+import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
-import dev.primacy.core.node.ObservedServer.Upstream;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 

@@ -11,8 +11,8 @@ import java.util.List;
  * The parameters of one simulated run: the size and speed of the simulated cluster, and the faults
  * that may occur. Times are in microseconds.
  *
- * @param calamity mean time between two faults
- * @param ambush probability of a fault right after an entry of the log
+ * @param meanFaultInterval mean time between two faults
+ * @param targetedFaultChance probability of a fault right after an entry of the log
  * @param savesEvery how often a manager saves how far each node has come
  * @param faults possible faults; one that is listed more often is more likely
  * @param destructions how often data or an agent's memory may be lost
@@ -35,8 +35,8 @@ public record Scenario(
     long unawareFor,
     double lateProposals,
     long commitEvery,
-    long calamity,
-    double ambush,
+    long meanFaultInterval,
+    double targetedFaultChance,
     long longestFault,
     long savesEvery,
     List<SimulatedFault> faults,

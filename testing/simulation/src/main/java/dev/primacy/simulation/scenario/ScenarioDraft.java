@@ -5,7 +5,7 @@ import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.Policy.Automation;
 import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.safeguard.Safeguards;
-import dev.primacy.simulation.engine.Dice;
+import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.postgres.SimulatedDurations;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
 import java.time.Duration;
@@ -43,7 +43,7 @@ public final class ScenarioDraft {
 
   private final long seed;
   private long walKept;
-  private final Dice dice;
+  private final SeededRandom random;
   private int nodes;
   private int managers;
   private int required;
@@ -66,8 +66,8 @@ public final class ScenarioDraft {
   private long unawareFor;
   private double lateProposals;
   private long commitEvery;
-  private long calamity;
-  private double ambush;
+  private long meanFaultInterval;
+  private double targetedFaultChance;
   private long longestFault;
   private long savesEvery = 300 * MILLI;
   private List<SimulatedFault> faults;
@@ -80,40 +80,40 @@ public final class ScenarioDraft {
 
   private ScenarioDraft(long seed) {
     this.seed = seed;
-    dice = new Dice(seed * 0x9E3779B97F4A7C15L + 1);
-    nodes = 2 + dice.below(4);
-    managers = dice.oneOf(List.of(1, 3, 3));
-    required = dice.oneOf(List.of(0, 1, 1, 1, 1, 2, 2));
+    random = new SeededRandom(seed * 0x9E3779B97F4A7C15L + 1);
+    nodes = 2 + random.below(4);
+    managers = random.oneOf(List.of(1, 3, 3));
+    required = random.oneOf(List.of(0, 1, 1, 1, 1, 2, 2));
     degrade =
-        dice.oneOf(
+        random.oneOf(
             List.of(
                 new AsyncFallbackPolicy.Never(),
                 new AsyncFallbackPolicy.BySize(),
-                new AsyncFallbackPolicy.After(Duration.ofMillis(dice.between(100, 800)))));
-    lossBound = dice.chance(0.5) ? 0 : 2000;
+                new AsyncFallbackPolicy.After(Duration.ofMillis(random.between(100, 800)))));
+    lossBound = random.chance(0.5) ? 0 : 2000;
     lease = someLease();
     budget = someBudget();
-    drop = dice.between(100, 400);
-    grace = dice.between(300, 800);
-    caughtUp = dice.between(96, 10_000);
-    reload = dice.between(100, 2000);
-    step = dice.between(200, 2000);
-    replay = dice.between(100, 3000);
-    retry = dice.between(2000, 20_000);
-    senderTimeout = dice.between(200, 800) * MILLI;
-    loss = dice.chance(0.5) ? 0 : 0.02;
-    heartbeat = dice.between(60, 150) * MILLI;
-    unawareFor = dice.between(100, 2000) * MILLI;
-    lateProposals = dice.chance(0.5) ? 0 : 0.3;
-    commitEvery = dice.between(10, 60) * MILLI;
-    calamity = dice.between(50, 600) * MILLI;
-    ambush = dice.chance(0.5) ? 0 : 0.2;
-    longestFault = dice.between(200, 3000) * MILLI;
+    drop = random.between(100, 400);
+    grace = random.between(300, 800);
+    caughtUp = random.between(96, 10_000);
+    reload = random.between(100, 2000);
+    step = random.between(200, 2000);
+    replay = random.between(100, 3000);
+    retry = random.between(2000, 20_000);
+    senderTimeout = random.between(200, 800) * MILLI;
+    loss = random.chance(0.5) ? 0 : 0.02;
+    heartbeat = random.between(60, 150) * MILLI;
+    unawareFor = random.between(100, 2000) * MILLI;
+    lateProposals = random.chance(0.5) ? 0 : 0.3;
+    commitEvery = random.between(10, 60) * MILLI;
+    meanFaultInterval = random.between(50, 600) * MILLI;
+    targetedFaultChance = random.chance(0.5) ? 0 : 0.2;
+    longestFault = random.between(200, 3000) * MILLI;
     faults = someFaults();
-    destructions = dice.oneOf(List.of(1, 1, 2, 2, 3, 6));
-    lostHosts = dice.oneOf(List.of(1, 1, 1, 2));
-    setUp = dice.chance(0.1) ? 0 : 10_000 * MILLI;
-    safety = dice.between(2000, 5000) * MILLI;
+    destructions = random.oneOf(List.of(1, 1, 2, 2, 3, 6));
+    lostHosts = random.oneOf(List.of(1, 1, 1, 2));
+    setUp = random.chance(0.1) ? 0 : 10_000 * MILLI;
+    safety = random.between(2000, 5000) * MILLI;
     liveness = 60_000 * MILLI;
     isolationLimit = Optional.of(Duration.ofMillis(heartbeat * 4 / MILLI));
     walKept = someWalKept();
@@ -123,7 +123,8 @@ public final class ScenarioDraft {
   static ScenarioDraft wide(long seed) {
     ScenarioDraft draft = new ScenarioDraft(seed);
     // A slow standby could never catch up with a primary that keeps only a few records.
-    return draft.walKept == Long.MAX_VALUE && new Dice(seed ^ 0x510E527FADE682D1L).chance(0.15)
+    return draft.walKept == Long.MAX_VALUE
+            && new SeededRandom(seed ^ 0x510E527FADE682D1L).chance(0.15)
         ? draft.slowed()
         : draft;
   }
@@ -144,7 +145,7 @@ public final class ScenarioDraft {
    * Makes every step of the hosts slow, promotions longer than the grace, and replay lag behind.
    */
   private ScenarioDraft slowed() {
-    Dice own = new Dice(seed ^ 0x9B05688C2B3E6C1FL);
+    SeededRandom own = new SeededRandom(seed ^ 0x9B05688C2B3E6C1FL);
     step *= own.between(2, 8);
     reload *= own.between(2, 8);
     replay = own.between(10, 100) * MILLI;
@@ -158,25 +159,25 @@ public final class ScenarioDraft {
    */
   public static ScenarioDraft tight(long seed, SimulatedFault... faults) {
     ScenarioDraft draft = new ScenarioDraft(seed);
-    Dice dice = draft.dice;
+    SeededRandom random = draft.random;
     draft.nodes = 3;
     draft.managers = 1;
     draft.required = 1;
     draft.degrade = new AsyncFallbackPolicy.Never();
-    draft.drop = dice.between(10, 100);
-    draft.grace = dice.between(50, 200);
+    draft.drop = random.between(10, 100);
+    draft.grace = random.between(50, 200);
     draft.loss = 0;
-    draft.heartbeat = dice.between(10, 40) * MILLI;
+    draft.heartbeat = random.between(10, 40) * MILLI;
     draft.lateProposals = 0;
-    draft.commitEvery = dice.between(3, 15) * MILLI;
-    draft.calamity = dice.between(10, 100) * MILLI;
-    draft.ambush = dice.oneOf(List.of(0.0, 0.2, 0.5));
+    draft.commitEvery = random.between(3, 15) * MILLI;
+    draft.meanFaultInterval = random.between(10, 100) * MILLI;
+    draft.targetedFaultChance = random.oneOf(List.of(0.0, 0.2, 0.5));
     draft.savesEvery = 0;
-    draft.longestFault = dice.between(50, 800) * MILLI;
+    draft.longestFault = random.between(50, 800) * MILLI;
     draft.faults = List.of(faults);
     draft.destructions = 20;
     draft.setUp = 10_000 * MILLI;
-    draft.safety = dice.between(500, 2000) * MILLI;
+    draft.safety = random.between(500, 2000) * MILLI;
     draft.liveness = 0;
     draft.isolationLimit = Optional.empty();
     draft.walKept = Long.MAX_VALUE;
@@ -189,17 +190,17 @@ public final class ScenarioDraft {
    */
   private List<SimulatedFault> someFaults() {
     List<SimulatedFault> some = new ArrayList<>();
-    double share = dice.oneOf(List.of(0.15, 0.3, 0.6));
-    Dice apart = new Dice(seed ^ 0x5DEECE66DL);
+    double share = random.oneOf(List.of(0.15, 0.3, 0.6));
+    SeededRandom apart = new SeededRandom(seed ^ 0x5DEECE66DL);
     for (SimulatedFault fault : SimulatedFault.values()) {
       // Managers recognize a restored host only by what they remember of it.
       if (fault != SimulatedFault.RESTORE_AFTER_OUTAGE
-          && (DRAWN_APART.contains(fault) ? apart : dice).chance(share)) {
+          && (DRAWN_APART.contains(fault) ? apart : random).chance(share)) {
         some.add(fault);
       }
     }
     // If a host is lost and also the data of another one, the rest can mostly prove nothing.
-    if (some.contains(SimulatedFault.LOSE_HOST) && dice.chance(0.8)) {
+    if (some.contains(SimulatedFault.LOSE_HOST) && random.chance(0.8)) {
       some.removeAll(DESTRUCTIVE);
     }
     if (some.contains(SimulatedFault.RESTORE_HOST) || some.contains(SimulatedFault.RESTORE_DATA)) {
@@ -217,14 +218,14 @@ public final class ScenarioDraft {
 
   /** A few scenarios have a small failover budget. There failovers are delayed. */
   private Policy.Budget someBudget() {
-    Dice own = new Dice(seed ^ 0x6C62272E07BB0142L);
+    SeededRandom own = new SeededRandom(seed ^ 0x6C62272E07BB0142L);
     return own.chance(0.2)
         ? new Policy.Budget(1 + own.below(3), Duration.ofMillis(own.between(500, 5000)))
         : new Policy.Budget(Integer.MAX_VALUE, Duration.ofDays(1));
   }
 
   private Optional<Policy.Lease> someLease() {
-    Dice own = new Dice(seed ^ 0x2545F4914F6CDD1DL);
+    SeededRandom own = new SeededRandom(seed ^ 0x2545F4914F6CDD1DL);
     return own.chance(0.5) ? Optional.of(leaseOf(own.between(300, 1500))) : Optional.empty();
   }
 
@@ -283,8 +284,8 @@ public final class ScenarioDraft {
     return this;
   }
 
-  ScenarioDraft ambushes(double share) {
-    ambush = share;
+  ScenarioDraft targetedFaults(double share) {
+    targetedFaultChance = share;
     return this;
   }
 
@@ -352,18 +353,18 @@ public final class ScenarioDraft {
             isolationLimit),
         pace(),
         safeguards,
-        dice.between(100, 1000),
+        random.between(100, 1000),
         loss,
-        dice.between(100, 2000),
+        random.between(100, 2000),
         Math.max(5000, heartbeat / 3),
         heartbeat,
-        dice.between(200_000, 1_500_000),
-        dice.between(50_000, 300_000),
+        random.between(200_000, 1_500_000),
+        random.between(50_000, 300_000),
         unawareFor,
         lateProposals,
         commitEvery,
-        calamity,
-        ambush,
+        meanFaultInterval,
+        targetedFaultChance,
         longestFault,
         savesEvery,
         faults,
@@ -384,15 +385,15 @@ public final class ScenarioDraft {
   private SimulatedDurations pace() {
     return new SimulatedDurations(
         step,
-        dice.between(50, 500),
+        random.between(50, 500),
         reload,
         replay,
-        someStart(dice.between(1000, 30_000)),
+        someStart(random.between(1000, 30_000)),
         promotion,
         retry,
-        dice.between(50_000, 200_000),
+        random.between(50_000, 200_000),
         senderTimeout,
-        SimulatedWalRecord.BYTES * dice.between(1, 64),
+        SimulatedWalRecord.BYTES * random.between(1, 64),
         60,
         walKept);
   }
@@ -402,13 +403,13 @@ public final class ScenarioDraft {
    * eight times as long as the others. Even these end before the run does.
    */
   private long someStart(long usual) {
-    Dice own = new Dice(seed ^ 0x1F83D9ABFB41BD6BL);
+    SeededRandom own = new SeededRandom(seed ^ 0x1F83D9ABFB41BD6BL);
     return walKept == Long.MAX_VALUE && own.chance(0.15) ? own.between(100_000, 600_000) : usual;
   }
 
   /** In some runs, a standby that was away for a while finds that its WAL was removed. */
   private long someWalKept() {
-    Dice own = new Dice(seed ^ 0x3C6EF372FE94F82BL);
+    SeededRandom own = new SeededRandom(seed ^ 0x3C6EF372FE94F82BL);
     return own.chance(0.2) ? SimulatedWalRecord.BYTES * own.between(3, 40) : Long.MAX_VALUE;
   }
 }

@@ -1,9 +1,9 @@
 package dev.primacy.simulation.search;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.evidence.FencingEvidence;
-import dev.primacy.core.durability.Reign;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.evidence.FencingEvidence;
 
 /**
  * Counts the events of one simulated run, such as failovers. A run in which little happened proves
@@ -28,7 +28,7 @@ public final class RunStatistics {
           ReplicatedCommand.StopPrimary _ ->
           begun++;
       case ReplicatedCommand.Choose c -> {
-        if (c.choice().origin() == Reign.Origin.PROMOTED) {
+        if (c.choice().origin() == PrimaryEpoch.Origin.PROMOTED) {
           promoted++;
         } else {
           reinstated++;

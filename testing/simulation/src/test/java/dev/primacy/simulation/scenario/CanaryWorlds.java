@@ -99,13 +99,15 @@ public final class CanaryWorlds {
     worlds.put(
         Safeguard.COMMAND_BOUND_TO_TERM,
         s -> alone(s).managers(3).lateProposals(0.8).unawareForMillis(2000));
-    worlds.put(Safeguard.ORDER_CARRIES_RECORD, CanaryWorlds::forgotten);
-    worlds.put(Safeguard.RECOVERY_FENCES_OLD_MANAGERS, s -> forgotten(s).managers(3).ambushes(0.5));
-    worlds.put(Safeguard.RECOVERY_WAITS_FOR_MISSING_NODES, CanaryWorlds::forgotten);
+    worlds.put(Safeguard.ORDER_CARRIES_RECORD, CanaryWorlds::withLostRaftLog);
+    worlds.put(
+        Safeguard.RECOVERY_FENCES_OLD_MANAGERS,
+        s -> withLostRaftLog(s).managers(3).targetedFaults(0.5));
+    worlds.put(Safeguard.RECOVERY_WAITS_FOR_MISSING_NODES, CanaryWorlds::withLostRaftLog);
   }
 
   /** The managers lose all their data again and again, while failovers are under way. */
-  private static ScenarioDraft forgotten(long seed) {
+  private static ScenarioDraft withLostRaftLog(long seed) {
     return tight(
         seed, LOSE_MANAGERS, FREEZE_AGENT, CRASH_AGENT, FALSE_SUSPICION, KILL_SERVER, POWER_OFF);
   }
@@ -178,14 +180,16 @@ public final class CanaryWorlds {
                     FALSE_SUSPICION,
                     FALSE_SUSPICION,
                     CUT_NODE)
-                .ambushes(0.5));
+                .targetedFaults(0.5));
     worlds.put(Safeguard.CHOOSE_HIGHEST_POSITION, CanaryWorlds::everything);
     worlds.put(Safeguard.COMPLETENESS_BEFORE_CHOICE, CanaryWorlds::everything);
     worlds.put(Safeguard.FENCE_BEFORE_CHOICE, CanaryWorlds::unheard);
     // The primary goes on, but nobody hears its agent.
     worlds.put(
         Safeguard.FORCE_NEEDS_PRIMARY_DOWN,
-        s -> tight(s, FORCED_FAILOVER, CRASH_AGENT, FREEZE_AGENT, CUT_FROM_MANAGERS).ambushes(0.2));
+        s ->
+            tight(s, FORCED_FAILOVER, CRASH_AGENT, FREEZE_AGENT, CUT_FROM_MANAGERS)
+                .targetedFaults(0.2));
     worlds.put(Safeguard.FORCE_RECHECKS_LOSS, CanaryWorlds::ordered);
     worlds.put(Safeguard.WAIT_FOR_LEASE_EXPIRY, CanaryWorlds::alone);
     worlds.put(
@@ -211,7 +215,7 @@ public final class CanaryWorlds {
         Safeguard.REFUSE_ORDERS_BEFORE_ENROLMENT,
         s ->
             tight(s, LOSE_STATE_FILE, STRAY_ORDER, STRAY_ORDER, STRAY_ORDER, FALSE_SUSPICION)
-                .ambushes(0.2));
+                .targetedFaults(0.2));
     // Faults begin during the bootstrap: a host that is restored to that time starts its old data
     // as a primary.
     worlds.put(
@@ -228,14 +232,17 @@ public final class CanaryWorlds {
                     CRASH_AGENT,
                     CUT_FROM_MANAGERS,
                     FALSE_SUSPICION)
-                .ambushes(0.2));
+                .targetedFaults(0.2));
     worlds.put(
         Safeguard.SAVE_BEFORE_ACTING,
         s -> tight(s, CRASH_AGENT, POWER_OFF, FALSE_SUSPICION, KILL_SERVER, CUT_NODE));
     // An epoch has to begin just while a standby attaches.
     worlds.put(
         Safeguard.OBSERVE_AFTER_CHANGE,
-        s -> tight(s, FALSE_SUSPICION, FALSE_SUSPICION, CUT_NODE).actsInMillis(5).ambushes(0.5));
+        s ->
+            tight(s, FALSE_SUSPICION, FALSE_SUSPICION, CUT_NODE)
+                .actsInMillis(5)
+                .targetedFaults(0.5));
     // Managers grant nothing to a standby before they have compared the end of its WAL. But a
     // standby with a grant can still be restored from a backup.
     worlds.put(

@@ -1,13 +1,13 @@
 package dev.primacy.simulation.scenario;
 
-import dev.primacy.simulation.LowestPriority;
-import dev.primacy.simulation.Stage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.OperationRecord;
-import dev.primacy.simulation.engine.Dice;
+import dev.primacy.simulation.LowestPriority;
+import dev.primacy.simulation.Stage;
+import dev.primacy.simulation.engine.SeededRandom;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -30,16 +30,16 @@ final class SlowClusterTest {
     for (long seed = 1; seed <= Long.getLong("seeds", 50); seed++) {
       Stage stage =
           new Stage(ScenarioDraft.slowWithoutFaults(seed).build(), Integer.getInteger("trace", 0));
-      Dice dice = new Dice(seed);
+      SeededRandom random = new SeededRandom(seed);
       for (Class<? extends Operation> phase : PHASES) {
-        switchOver(stage, phase, dice, seed);
+        switchOver(stage, phase, random, seed);
       }
     }
   }
 
   /** The target stalls in the given phase, for longer than the limits for silence. */
   private static void switchOver(
-      Stage stage, Class<? extends Operation> phase, Dice dice, long seed) {
+      Stage stage, Class<? extends Operation> phase, SeededRandom random, long seed) {
     stage.orderSwitchover();
     stage.until(
         "seed %d reaches %s".formatted(seed, phase),
@@ -49,7 +49,9 @@ final class SlowClusterTest {
 
     stage.stall(
         target,
-        phase == Operation.Promoting.class ? dice.between(1000, 5000) : dice.between(800, 1000));
+        phase == Operation.Promoting.class
+            ? random.between(1000, 5000)
+            : random.between(800, 1000));
 
     stage.until("seed %d settles".formatted(seed), () -> stage.isWell() || isRebuilding(stage));
     assertThat(isRebuilding(stage)).as("a rebuild in seed %d", seed).isFalse();

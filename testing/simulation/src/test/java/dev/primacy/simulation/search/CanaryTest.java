@@ -1,15 +1,15 @@
 package dev.primacy.simulation.search;
 
-import dev.primacy.simulation.ScriptedCanaryTest;
-import dev.primacy.simulation.scenario.Scenario;
-import dev.primacy.simulation.Invariants;
-import dev.primacy.simulation.scenario.CanaryWorlds;
-import dev.primacy.simulation.Simulation;
-import dev.primacy.simulation.LowestPriority;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.simulation.Invariants;
+import dev.primacy.simulation.LowestPriority;
+import dev.primacy.simulation.ScriptedCanaryTest;
+import dev.primacy.simulation.Simulation;
+import dev.primacy.simulation.scenario.CanaryWorlds;
+import dev.primacy.simulation.scenario.Scenario;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,0 +1,168 @@
+package dev.primacy.agent.lifecycle;
+
+import dev.primacy.agent.settings.CatalogObjects;
+import dev.primacy.monitor.IncarnationObservations;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.config.EditedFiles;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.SeparateWalDisk;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Creates the first primary of a new cluster. It can continue an interrupted attempt. It never
+ * touches data that existed before.
+ */
+public final class ClusterBootstrapper {
+
+  private final LocalInstance instance;
+  private final IncarnationObservations observations;
+
+  public ClusterBootstrapper(LocalInstance instance, IncarnationObservations observations) {
+    this.instance = instance;
+    this.observations = observations;
+  }
+
+  public EffectOutcome run(long token, Deadline deadline) throws SQLException, IOException {
+    DataDirectory directory = instance.directory();
+    EffectOutcome made =
+        switch (directory.contents()) {
+          case DataDirectory.Contents.Nothing _ -> initialize(token, deadline);
+          case DataDirectory.Contents.Foreign foreign -> EffectOutcome.failed(foreign.reason());
+          case DataDirectory.Contents.Data _ ->
+              directory.isBeingBootstrapped() ? EffectOutcome.DONE : complete(token);
+        };
+    return made instanceof EffectOutcome.Done && directory.isBeingBootstrapped()
+        ? populate(token, deadline)
+        : made;
+  }
+
+  /**
+   * Handles a data directory that already contains a complete cluster. It is started again if it
+   * has the ordered token and never had a durability rule loaded. Under the sentinel rule no commit
+   * can have been acknowledged.
+   */
+  private EffectOutcome complete(long token) throws SQLException, IOException {
+    DataDirectory directory = instance.directory();
+    if (!directory.token().equals(OptionalLong.of(token))) {
+      return EffectOutcome.failed("the data directory already contains data");
+    }
+    if (instance.postmaster().isPresent()) {
+      return EffectOutcome.doneIf(!instance.state().inRecovery(), "the server runs as a standby");
+    }
+    boolean untouched = !directory.hadDurabilityRule();
+    if (untouched) {
+      directory.beginBootstrap();
+    }
+    return EffectOutcome.doneIf(
+        untouched, "this server was already a primary, so it may only start as a standby");
+  }
+
+  private EffectOutcome initialize(long token, Deadline deadline) throws SQLException, IOException {
+    LocalServerSettings config = instance.config();
+    Path draft = instance.replacementPaths().created();
+    new DataDirectory(draft).delete();
+    Files.createDirectories(DurableFiles.parentOf(draft));
+    EffectOutcome initialized =
+        instance
+            .lock()
+            .withoutLock(
+                () -> EffectOutcome.of(new ProgramRunner(initdb(config, draft)).run(deadline)));
+    if (initialized instanceof EffectOutcome.Failed) {
+      return initialized;
+    }
+    DataDirectory made = new DataDirectory(draft);
+    made.beginBootstrap();
+    made.writeToken(token);
+    DurableFiles.write(
+        made.autoConfFile(),
+        made.autoConf().with(OwnedSettings.detached(config, made.majorVersion())).text());
+    // The rules that initdb writes would let in every user of this host.
+    DurableFiles.delete(draft.resolve("pg_hba.conf"));
+    new HostOwnedFiles(config).put(draft, EditedFiles.NONE);
+    DurableFiles.move(draft, instance.replacementPaths().dataDir());
+    return EffectOutcome.DONE;
+  }
+
+  private static List<String> initdb(LocalServerSettings config, Path directory)
+      throws IOException {
+    List<String> command = new ArrayList<>();
+    command.add(config.program("initdb").toString());
+    command.add("--pgdata=" + directory);
+    command.addAll(SeparateWalDisk.option(config));
+    command.add("--username=" + config.admin().user());
+    command.add("--encoding=" + config.initdb().encoding());
+    command.add("--locale=" + config.initdb().locale());
+    command.addAll(List.of("--auth-local=peer", "--auth-host=scram-sha-256", "--data-checksums"));
+    return command;
+  }
+
+  /**
+   * Starts the new server and creates its roles and schema. This is the only start without {@code
+   * standby.signal}. It is safe because no commit can have been acknowledged here yet.
+   */
+  private EffectOutcome populate(long token, Deadline deadline) throws SQLException, IOException {
+    DataDirectory directory = instance.directory();
+    directory.writeToken(token);
+    EffectOutcome started = EffectOutcome.DONE;
+    if (instance.postmaster().isEmpty()) {
+      HostOwnedFiles files = new HostOwnedFiles(instance.config());
+      files.refresh();
+      files.refreshPassFile();
+      directory.removeStandbySignal();
+      started = new ServerStarter(instance, observations).launch(deadline);
+    }
+    if (started instanceof EffectOutcome.Failed) {
+      return started;
+    }
+    createSchema(); // before any other role exists that could take its name
+    createRoles();
+    directory.putStandbySignal();
+    directory.endBootstrap();
+    return EffectOutcome.DONE;
+  }
+
+  private void createRoles() throws SQLException, IOException {
+    LocalServerSettings config = instance.config();
+    for (LocalServerSettings.Role role : config.roles()) {
+      createRole(role.name(), role.attributes(), role.passwordFile());
+      Optional<String> database = role.database();
+      if (database.isPresent()) {
+        new CatalogObjects(instance.session()).createDatabase(database.get(), role.name());
+      }
+    }
+  }
+
+  private void createRole(String name, String attributes, Path passwordFile)
+      throws SQLException, IOException {
+    CatalogObjects objects = new CatalogObjects(instance.session());
+    objects.createRole(name, attributes);
+    objects.setPassword(name, HostOwnedFiles.password(passwordFile));
+  }
+
+  private void createSchema() throws SQLException, IOException {
+    LocalServerSettings config = instance.config();
+    createRole(
+        config.replication().user(), "login replication", config.replication().passwordFile());
+    new CatalogObjects(instance.session()).createDatabase(OwnDatabase.NAME, config.admin().user());
+    try (SuperuserSession session =
+        SuperuserSession.open(config, OwnDatabase.NAME, config.times().effect())) {
+      new CatalogObjects(session).createSchema(Optional.of(config.replication().user()));
+    }
+  }
+}

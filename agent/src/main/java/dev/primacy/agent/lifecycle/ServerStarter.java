@@ -1,0 +1,187 @@
+package dev.primacy.agent.lifecycle;
+
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.fencing.StandbyDetacher;
+import dev.primacy.monitor.IncarnationObservations;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.config.ConfigurationFiles;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.config.StandbyLimits;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.StaleLockFiles;
+import dev.primacy.postgres.datadir.WalEndAtFollow;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.Postmaster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Starts the PostgreSQL server in a separate session, so that it outlives the agent. */
+public final class ServerStarter {
+
+  // An old primary starts while applications return. More frequent polls would take their
+  // processor.
+  private static final Duration INTERVAL = Duration.ofMillis(10);
+  private static final Duration POSTMASTER_TIMEOUT = Duration.ofSeconds(1);
+
+  private final LocalInstance instance;
+  private final IncarnationObservations observations;
+
+  public ServerStarter(LocalInstance instance, IncarnationObservations observations) {
+    this.instance = instance;
+    this.observations = observations;
+  }
+
+  /**
+   * Starts the server as a standby without an upstream, with the sentinel as durability rule, even
+   * if it was a primary.
+   */
+  public EffectOutcome detached(Deadline deadline) throws SQLException, IOException {
+    Optional<Postmaster> running = instance.postmaster();
+    if (running.isPresent()) {
+      return awaitReady(deadline) instanceof EffectOutcome.Failed failed
+          ? failed
+          : detachRunning(deadline);
+    }
+    if (instance.isAttached()) {
+      return EffectOutcome.failed("processes of the last start still run" + instance.survivors());
+    }
+    DataDirectory directory = instance.directory();
+    if (!(directory.contents() instanceof DataDirectory.Contents.Data)) {
+      return EffectOutcome.failed("the data directory contains no data");
+    }
+    HostOwnedFiles files = new HostOwnedFiles(instance.config());
+    files.refresh();
+    files.refreshPassFile();
+    new OwnedSettings(instance)
+        .write(OwnedSettings.detached(instance.config(), directory.majorVersion()));
+    directory.putStandbySignal();
+    new InterruptedPromotion(instance).forgetOwn(deadline);
+    // These files were prepared for a promotion that did not happen. The server would take them for
+    // its ancestry.
+    directory.history().forgetPreparations();
+    new WalEndAtFollow(directory).restore();
+    return launchWithLimits(deadline);
+  }
+
+  /**
+   * Starts the server again if a setting is too low for a standby of this primary. The
+   * configuration files stay as they are, and the agent reports the difference.
+   */
+  EffectOutcome launchWithLimits(Deadline deadline) throws SQLException, IOException {
+    SortedMap<String, String> raised = new TreeMap<>();
+    while (true) {
+      EffectOutcome started = launch(raised, deadline);
+      if (!(started instanceof EffectOutcome.Failed failed) || instance.postmaster().isPresent()) {
+        return started;
+      }
+      SortedMap<String, String> needed =
+          StandbyLimits.needed(instance.config(), failed.reason(), deadline);
+      if (raised.keySet().containsAll(needed.keySet())) {
+        return started;
+      }
+      raised.putAll(needed);
+    }
+  }
+
+  private EffectOutcome detachRunning(Deadline deadline) throws SQLException, IOException {
+    if (!instance.state().inRecovery()) {
+      return EffectOutcome.failed("the server runs as a primary and must be stopped first");
+    }
+    return new StandbyDetacher(instance, observations).run(deadline);
+  }
+
+  /**
+   * Starts the server as its files say. That is a standby, except for a new cluster, which has no
+   * {@code standby.signal} yet.
+   */
+  EffectOutcome launch(Deadline deadline) throws SQLException, IOException {
+    return launch(new TreeMap<>(), deadline);
+  }
+
+  private EffectOutcome launch(SortedMap<String, String> raised, Deadline deadline)
+      throws SQLException, IOException {
+    LocalServerSettings config = instance.config();
+    List<ServerFinding> obstacles = ConfigurationFiles.obstacles(config);
+    if (!obstacles.isEmpty()) {
+      return EffectOutcome.failed(ConfigurationFiles.describe(obstacles.getFirst()));
+    }
+    Files.createDirectories(config.stateDir());
+    ServerLogRotation.create(config.serverLog());
+    ServerLogExcerpt serverLog = ServerLogExcerpt.begin(config);
+    new StaleLockFiles(config).remove();
+    Process process = new ProgramRunner(command(config, raised)).start(config.serverLog());
+    // Until its postmaster is there, an observation would take the server for one that has failed.
+    deadline
+        .orIn(POSTMASTER_TIMEOUT)
+        .await(INTERVAL, () -> !process.isAlive() || instance.postmaster().isPresent());
+    boolean ended =
+        instance
+                .lock()
+                .await(deadline, INTERVAL, () -> !process.isAlive() || isReady() || isClosed())
+            && !process.isAlive()
+            && instance.postmaster().isEmpty();
+    return ended
+        ? EffectOutcome.failed(
+            "PostgreSQL ended while it started: " + serverLog.reason() + seeLog())
+        : awaitReady(deadline);
+  }
+
+  private static List<String> command(LocalServerSettings config, SortedMap<String, String> raised)
+      throws IOException {
+    // In a new session, neither a signal to the agent's process group nor the agent's end reaches
+    // the server.
+    List<String> command = new ArrayList<>(List.of("setsid"));
+    command.add(config.program("postgres").toString());
+    command.addAll(List.of("-D", config.dataDir().toString()));
+    SortedMap<String, String> settings =
+        OwnedSettings.commandLine(config, config.directory().majorVersion());
+    settings.putAll(raised);
+    settings.put("data_directory", config.dataDir().toString()); // a file would override -D
+    settings.forEach((name, value) -> command.addAll(List.of("-c", name + "=" + value)));
+    if (!config.configFileIsInside()) {
+      command.addAll(List.of("-c", "config_file=" + config.configFile()));
+    }
+    return command;
+  }
+
+  private EffectOutcome awaitReady(Deadline deadline) throws SQLException, IOException {
+    return instance.lock().await(deadline, INTERVAL, () -> isReady() || isClosed()) && isReady()
+        ? EffectOutcome.DONE
+        : EffectOutcome.failed(
+            instance
+                    .postmaster()
+                    .map(p ->
+                        "postmaster "
+                            + p.pid()
+                            + " is not ready; its status is '"
+                            + p.status()
+                            + "'")
+                    .orElse("no postmaster has started")
+                + seeLog());
+  }
+
+  private boolean isClosed() throws IOException {
+    return instance.postmaster().flatMap(observations::closedEnd).isPresent();
+  }
+
+  // Reads the file instead of connecting, because each attempt would cost the starting server a
+  // process.
+  private boolean isReady() throws IOException {
+    return instance.postmaster().filter(Postmaster::acceptsSessions).isPresent();
+  }
+
+  private String seeLog() {
+    return "; see " + instance.config().serverLog();
+  }
+}

@@ -1,0 +1,129 @@
+package dev.primacy.agent.lifecycle;
+
+import dev.primacy.core.id.Address;
+import dev.primacy.core.node.LocalEffect.Attach;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.monitor.IncarnationObservations;
+import dev.primacy.monitor.WalEndFinder;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.datadir.WalEndAtFollow;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.Libc;
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.session.ConnInfo;
+import dev.primacy.postgres.session.ServerState;
+import dev.primacy.postgres.wal.TwinTimelines;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+
+/**
+ * Makes a standby stream WAL from the primary, by setting {@code primary_conninfo}. It is done once
+ * the server has loaded the new upstream. It does not wait for the connection, because that would
+ * delay the agent's next order; later observations show it.
+ */
+public final class StandbyAttacher {
+
+  private final LocalInstance instance;
+  private final UpstreamIpAddress ipAddress;
+
+  public StandbyAttacher(LocalInstance instance, UpstreamIpAddress ipAddress) {
+    this.ipAddress = ipAddress;
+    this.instance = instance;
+  }
+
+  public EffectOutcome run(Attach effect, IncarnationObservations observations, Deadline deadline)
+      throws SQLException, IOException {
+    Optional<Address> upstream = Address.parse(effect.upstream().address());
+    if (upstream.isEmpty()) {
+      return EffectOutcome.failed(
+          "'" + effect.upstream().address() + "' is not an address of the form host:port");
+    }
+    Optional<Postmaster> running = instance.postmaster();
+    Optional<Position> closedEnd = running.flatMap(observations::closedEnd);
+    if (running.isPresent() && closedEnd.isPresent()) {
+      List<Path> files = unreached(effect, closedEnd);
+      return files.isEmpty()
+          ? withoutSession(effect, upstream.get(), running.get(), closedEnd.get())
+          : new InterruptedPromotion(instance).forget(files, deadline);
+    }
+    ServerState state = instance.state();
+    if (!state.inRecovery()) {
+      return EffectOutcome.failed("the server runs as a primary");
+    }
+    IncompleteWalRecordRemover record = new IncompleteWalRecordRemover(instance);
+    Optional<Position> split = record.find(observations, state);
+    if (split.isPresent()) {
+      return record
+          .remove(split.get(), deadline)
+          .then(() ->
+              EffectOutcome.failed(
+                  "the last record of its WAL was incomplete; PostgreSQL starts again without it"));
+    }
+    Optional<Lsn> settled = observations.settledEnd(state);
+    List<Path> files =
+        settled.isEmpty()
+            ? List.of()
+            : unreached(effect, WalEndFinder.at(instance.directory(), settled.get(), state));
+    if (!files.isEmpty()) {
+      return new InterruptedPromotion(instance).forget(files, deadline);
+    }
+    instance.directory().writeToken(effect.token());
+    new StandbyNote(instance.directory()).put();
+    Optional<Position> held = WalEndFinder.at(instance.directory(), state.replayed(), state);
+    if (held.isPresent()) {
+      new WalEndAtFollow(instance.directory()).note(held.get());
+    }
+    SortedMap<String, String> settings =
+        settings(ipAddress.addTo(conninfo(effect, upstream.get()), upstream.get()));
+    if (!state.settings().primaryConninfo().equals(settings.get(OwnedSettings.PRIMARY_CONNINFO))) {
+      observations.forgetEnd();
+    }
+    return new OwnedSettings(instance).put(settings, deadline);
+  }
+
+  private List<Path> unreached(Attach effect, Optional<Position> end) throws IOException {
+    return end.isEmpty()
+        ? List.of()
+        : new TwinTimelines(instance.directory().history())
+            .unreached(end.get().timeline().number(), effect.lineage());
+  }
+
+  /** Attaches a standby that accepts no sessions before it has heard from its primary. */
+  private EffectOutcome withoutSession(
+      Attach effect, Address upstream, Postmaster postmaster, Position end) throws IOException {
+    instance.directory().writeToken(effect.token());
+    new StandbyNote(instance.directory()).put();
+    new WalEndAtFollow(instance.directory()).note(end);
+    new OwnedSettings(instance).write(settings(conninfo(effect, upstream)));
+    return EffectOutcome.doneIf(postmaster.signal(Libc.SIGHUP), "the server has ended");
+  }
+
+  private SortedMap<String, String> settings(ConnInfo conninfo) throws IOException {
+    SortedMap<String, String> settings =
+        OwnedSettings.detached(instance.config(), instance.directory().majorVersion());
+    settings.put(OwnedSettings.PRIMARY_CONNINFO, conninfo.text());
+    return settings;
+  }
+
+  private ConnInfo conninfo(Attach effect, Address upstream) {
+    Map<String, String> options = new LinkedHashMap<>();
+    options.put("host", upstream.host());
+    options.put("port", Integer.toString(upstream.port()));
+    options.put("user", instance.config().replication().user());
+    options.put("passfile", instance.config().passFile().toString());
+    options.put("application_name", effect.upstream().applicationName());
+    options.put("gssencmode", "disable"); // saves a round trip if Kerberos is installed
+
+    return new ConnInfo(options);
+  }
+}

@@ -1,0 +1,248 @@
+package dev.primacy.agent.rebuild;
+
+import dev.primacy.agent.copy.CloneSlots;
+import dev.primacy.agent.copy.CopiedDataDirectory;
+import dev.primacy.agent.copy.CopyProgress;
+import dev.primacy.agent.copy.CopySource;
+import dev.primacy.agent.copy.CopySpace;
+import dev.primacy.api.v1.Copying;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.wal.Position;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.config.HostFileBackup;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.datadir.SeparateWalDisk;
+import dev.primacy.postgres.datadir.Tablespaces;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.session.SessionOptions;
+import dev.primacy.postgres.wal.HistoryFiles.Fork;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/**
+ * Replaces the data directory by a copy of another node's. The copy is made, verified and completed
+ * beside it. Only then does it take the place of the old data, which are deleted last.
+ */
+final class DataDirectoryCloner {
+
+  private static final String NO_SPACE = "No space left on device";
+
+  private final LocalInstance instance;
+  private final CloneSlots slots;
+  private final Address source;
+  private final long token;
+  private final Consumer<Copying> progress;
+  // Names the directories that get tablespaces, until the copy itself links to them.
+  private final Path tablespaceNote;
+
+  DataDirectoryCloner(
+      LocalInstance instance,
+      CloneSlots slots,
+      Address source,
+      long token,
+      Consumer<Copying> progress) {
+    this.instance = instance;
+    this.slots = slots;
+    this.source = source;
+    this.token = token;
+    this.progress = progress;
+    this.tablespaceNote = instance.config().stateDir().resolve("clone.tablespaces");
+  }
+
+  /**
+   * Checks whether the data directory may be replaced. Otherwise the failure contains the reason.
+   */
+  EffectOutcome check() throws IOException {
+    DataDirectory.Contents contents = instance.directory().contents();
+    if (contents instanceof DataDirectory.Contents.Foreign foreign) {
+      return EffectOutcome.failed(foreign.reason());
+    }
+    Optional<String> obstacle = instance.replacementPaths().obstacle();
+    if (obstacle.isPresent()) {
+      return EffectOutcome.failed(obstacle.get());
+    }
+    Optional<Path> missing =
+        contents instanceof DataDirectory.Contents.Data
+            ? new Tablespaces(instance.directory()).missing()
+            : Optional.empty();
+    if (missing.isPresent()) {
+      return EffectOutcome.failed(
+          ("%s has no files of this node's tablespace: mount its disk; or, if they are lost, delete"
+                  + " the link to it in %s")
+              .formatted(missing.get(), instance.directory().path().resolve("pg_tblspc")));
+    }
+    return instance.hasEnded()
+        ? EffectOutcome.DONE
+        : EffectOutcome.failed(
+            "the server still runs and must be stopped first" + instance.survivors());
+  }
+
+  /** Makes the copy. Does not touch the present data. */
+  EffectOutcome copy(Deadline deadline) throws SQLException, IOException {
+    LocalServerSettings config = instance.config();
+    Path draft = instance.replacementPaths().copy();
+    deleteRemains();
+    Collection<Path> tablespaces = new CopySource(config, source).tablespaces().values();
+    SortedSet<Path> disks = new TreeSet<>(List.of(DurableFiles.parentOf(draft)));
+    for (Path tablespace : tablespaces) {
+      Path chosen = Tablespaces.chosen(tablespace);
+      if (!Files.isDirectory(chosen)) {
+        return EffectOutcome.failed(
+            "%s has a tablespace in %s, and this host has no such directory; create it for the user that runs PostgreSQL"
+                .formatted(source, chosen));
+      }
+      disks.add(chosen);
+    }
+    Files.createDirectories(DurableFiles.parentOf(draft));
+    HostOwnedFiles files = new HostOwnedFiles(config);
+    files.refresh();
+    files.refreshPassFile();
+    ProgramRunner backup =
+        new ProgramRunner(baseBackup(draft, tablespaces))
+            .with(SessionOptions.environment(config))
+            .inEnglish()
+            .onLine(line -> CopyProgress.parse(line).ifPresent(progress));
+    CopySpace space =
+        new CopySpace(List.copyOf(disks), SeparateWalDisk.place(config), config.dataDir());
+    EffectOutcome copied = EffectOutcome.of(backup.runUntil(space::isTooSmall, deadline));
+    if (copied instanceof EffectOutcome.Failed failed && failed.reason().contains(NO_SPACE)) {
+      return EffectOutcome.failed(space.describeFullDisk(failed.reason()));
+    }
+    return copied
+        .then(space::outcome)
+        .then(() ->
+            EffectOutcome.of(
+                new ProgramRunner(
+                        List.of(config.program("pg_verifybackup").toString(), draft.toString()))
+                    .run(deadline)))
+        .then(() -> {
+          new HostFileBackup(config).save();
+          adoptCopy(new DataDirectory(draft), deadline);
+          DurableFiles.delete(tablespaceNote);
+          return EffectOutcome.DONE;
+        });
+  }
+
+  /** Waits for a source that stalls now, because a failure would begin the whole copy again. */
+  private void adoptCopy(DataDirectory copy, Deadline deadline) throws SQLException, IOException {
+    while (true) {
+      try {
+        new CopiedDataDirectory(copy).adopt(instance.config(), source, token);
+        return;
+      } catch (SQLException e) {
+        if (!RewindAttempts.isTransient(e)
+            || deadline
+                .orIn(Duration.ofSeconds(1))
+                .await(Duration.ofMillis(20), deadline::hasPassed)) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  /** Deletes what earlier clones left behind, so that it does not take the space for this one. */
+  private void deleteRemains() throws IOException {
+    if (instance.directory().contents() instanceof DataDirectory.Contents.Data) {
+      EffectOutcome _ = clear();
+    }
+    new DataDirectory(instance.replacementPaths().copy()).delete();
+    for (String left : DurableFiles.read(tablespaceNote).orElse("").lines().toList()) {
+      DurableFiles.deleteTree(Path.of(left));
+    }
+    DurableFiles.delete(tablespaceNote);
+  }
+
+  private List<String> baseBackup(Path draft, Collection<Path> tablespaces) throws IOException {
+    LocalServerSettings config = instance.config();
+    List<String> command = new ArrayList<>();
+    command.add(config.program("pg_basebackup").toString());
+    command.add("--pgdata=" + draft);
+    command.addAll(SeparateWalDisk.option(config));
+    StringBuilder note = new StringBuilder();
+    for (Path tablespace : tablespaces) {
+      Path here = Tablespaces.forCopy(tablespace);
+      note.append(here).append('\n');
+      command.add("--tablespace-mapping=" + escaped(tablespace) + "=" + escaped(here));
+    }
+    DurableFiles.write(tablespaceNote, note.toString());
+    command.addAll(slots.create(source));
+    command.add("--host=" + source.host());
+    command.add("--port=" + source.port());
+    command.add("--username=" + config.replication().user());
+    command.addAll(
+        List.of(
+            "--no-password",
+            "--wal-method=stream",
+            "--checkpoint=fast",
+            "--no-sync",
+            "--progress"));
+    return command;
+  }
+
+  private static String escaped(Path directory) {
+    return directory.toString().replace("=", "\\=");
+  }
+
+  /**
+   * Saves the WAL that only the old data contain to the quarantine. Also deletes the old data of an
+   * earlier clone. Both may take long.
+   */
+  EffectOutcome prepareSwap(Deadline deadline) throws IOException {
+    new DataDirectory(instance.replacementPaths().old()).delete();
+    DataDirectory old = instance.directory();
+    if (!(old.contents() instanceof DataDirectory.Contents.Data) || old.isBeingBootstrapped()) {
+      return EffectOutcome.DONE;
+    }
+    DataDirectory copy = new DataDirectory(instance.replacementPaths().copy());
+    Optional<Position> divergence = old.history().newest().divergenceFrom(copy.history().newest());
+    return divergence.isEmpty()
+        ? EffectOutcome.DONE
+        : new WalQuarantine(instance.config(), token)
+            .keep(
+                old,
+                new Fork(divergence.get().timeline().number(), divergence.get().lsn()),
+                WalQuarantine.TransferMode.SHARE,
+                deadline);
+  }
+
+  /** Moves the copy into place. */
+  EffectOutcome swap(Deadline deadline) throws IOException {
+    if (deadline.hasPassed()) {
+      return EffectOutcome.failed("the clone was cancelled before it replaced the old data");
+    }
+    if (check() instanceof EffectOutcome.Failed failed) {
+      return failed;
+    }
+    ReplacementPaths beside = instance.replacementPaths();
+    Path place = beside.dataDir();
+    if (Files.exists(place)) {
+      DurableFiles.move(place, beside.old());
+    }
+    DurableFiles.move(beside.copy(), place);
+    new HostFileBackup(instance.config()).delete();
+    return EffectOutcome.DONE;
+  }
+
+  /** Deletes the replaced data and the remains of an interrupted rewind. */
+  EffectOutcome clear() throws IOException {
+    new DataDirectory(instance.replacementPaths().old()).delete();
+    instance.replacementPaths().deleteRewinds();
+    return EffectOutcome.DONE;
+  }
+}

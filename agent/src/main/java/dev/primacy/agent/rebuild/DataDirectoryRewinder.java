@@ -1,0 +1,368 @@
+package dev.primacy.agent.rebuild;
+
+import dev.primacy.agent.copy.CopiedDataDirectory;
+import dev.primacy.agent.copy.CopyProgress;
+import dev.primacy.agent.copy.CopySource;
+import dev.primacy.agent.copy.CopySpace;
+import dev.primacy.agent.copy.WalFetch;
+import dev.primacy.api.v1.Copying;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.config.EditedFiles;
+import dev.primacy.postgres.config.HostFileBackup;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.ControlData;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.Tablespaces;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.session.SessionOptions;
+import dev.primacy.postgres.wal.HistoryFiles.Fork;
+import dev.primacy.postgres.wal.WholeRecords;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Rewinds a data directory to the point where its history diverged from another node's, with {@code
+ * pg_rewind}. It copies only what differs, instead of all files.
+ *
+ * <p>Nothing is changed before a dry run has shown that a rewind is possible. Then the directory is
+ * moved aside until it is complete again. If the rewind is interrupted, the directory is never
+ * started, and the {@link RewindJournal} lets the next attempt begin again.
+ */
+final class DataDirectoryRewinder {
+
+  private static final Pattern DIVERGENCE =
+      Pattern.compile(".*servers diverged at WAL location ([0-9A-F/]+) on timeline (\\d+).*");
+
+  // pg_rewind prints this line when its analysis is complete. A dry run would then still fetch all
+  // data and discard them, so it is ended here.
+  private static final String NEED = "pg_rewind: need to copy ";
+
+  private static final Pattern COMMON =
+      Pattern.compile(".*rewinding from last common checkpoint at ([0-9A-F/]+) on .*");
+
+  private static final int FIRST_THAT_FINDS_ITS_TIMELINE = 16;
+
+  private final LocalInstance instance;
+  private final LocalServerSettings config;
+  private final Address source;
+  private final long token;
+  private final Consumer<Copying> progress;
+
+  // The half rewound data of an earlier attempt.
+  private Optional<DataDirectory> interrupted = Optional.empty();
+  private boolean impossible;
+
+  // The dry run finds where the histories part, and where recovery begins after the rewind.
+  private Lsn fork = Lsn.ZERO;
+  private Lsn redo = Lsn.ZERO;
+  private String segment = ""; // that the source wrote before the rewind
+
+  // Whether pg_rewind has begun to change files, and whether it has reported an error.
+  private volatile boolean changing;
+  private volatile boolean ended;
+
+  DataDirectoryRewinder(
+      LocalInstance instance, Address source, long token, Consumer<Copying> progress) {
+    this.instance = instance;
+    this.config = instance.config();
+    this.source = source;
+    this.token = token;
+    this.progress = progress;
+  }
+
+  private DataDirectory draft() throws IOException {
+    return interrupted.orElse(new DataDirectory(instance.replacementPaths().rewind(token)));
+  }
+
+  private DataDirectory target() {
+    return interrupted.orElse(config.directory());
+  }
+
+  boolean isRepeated() {
+    return interrupted.isPresent();
+  }
+
+  /** Whether this attempt has shown that no further one can succeed. */
+  boolean isImpossible() {
+    return impossible;
+  }
+
+  private EffectOutcome impossible(String reason) {
+    impossible = true;
+    return EffectOutcome.failed(reason);
+  }
+
+  /** Checks whether this data directory can be rewound at all, before any time is spent on it. */
+  EffectOutcome check(Deadline deadline) throws IOException {
+    if (config.directory().contents() instanceof DataDirectory.Contents.Nothing) {
+      interrupted = instance.replacementPaths().journal().interrupted();
+    }
+    if (isRepeated()) {
+      return EffectOutcome.DONE;
+    }
+    if (!(config.directory().contents() instanceof DataDirectory.Contents.Data)
+        || config.directory().isBeingBootstrapped()) {
+      return impossible("the data directory contains no data");
+    }
+    Optional<String> obstacle = instance.replacementPaths().obstacle();
+    if (obstacle.isPresent()) {
+      return impossible(obstacle.get());
+    }
+    return ControlData.of(config, config.directory(), deadline).isRewindable()
+        ? EffectOutcome.DONE
+        : impossible("pg_rewind needs data checksums or wal_log_hints = on");
+  }
+
+  /**
+   * Checks with a dry run whether a rewind is possible, and saves the WAL that would be lost. The
+   * server must be stopped.
+   */
+  EffectOutcome prepare(Deadline deadline) throws SQLException, IOException {
+    HostOwnedFiles files = new HostOwnedFiles(config);
+    if (!isRepeated()) {
+      files.refresh();
+    }
+    files.refreshPassFile();
+    List<String> lines = new ArrayList<>();
+    CopySource from = new CopySource(config, source);
+    Tablespaces own = new Tablespaces(target());
+    if (!from.tablespaces().keySet().equals(own.links().keySet())) {
+      // pg_rewind would link a new one to the directory that it has on the source.
+      return impossible("the tablespaces of " + source + " are not the same as here");
+    }
+    Optional<Path> foreign = own.foreign();
+    if (foreign.isEmpty()) {
+      foreign = from.foreignFile();
+    }
+    if (foreign.isPresent()) {
+      return impossible(
+          foreign.get()
+              + " is in a tablespace's directory, but does not belong to the tablespace: pg_rewind"
+              + " would delete it on one node, or copy it to the other");
+    }
+    return from.checkpoint(deadline)
+        .then(() -> isRepeated() ? restore(deadline) : EffectOutcome.DONE)
+        .then(() -> dryRun(lines::add, deadline))
+        .then(() -> saveDivergedWal(lines, deadline));
+  }
+
+  /** First ends the programs of the interrupted attempt, which may have outlived their agent. */
+  private EffectOutcome restore(Deadline deadline) throws IOException, SQLException {
+    List<String> marks =
+        List.of("--target-pgdata=" + draft().path(), "--directory=" + WalFetch.draftIn(draft()));
+    boolean alone =
+        deadline.await(
+            Duration.ofMillis(20),
+            () -> {
+              List<ProcessHandle> left =
+                  ProcessHandle.allProcesses()
+                      .filter(p ->
+                          p.info().arguments().stream()
+                              .flatMap(Arrays::stream)
+                              .anyMatch(marks::contains))
+                      .toList();
+              left.forEach(ProcessHandle::destroyForcibly);
+              return left.isEmpty();
+            });
+    return EffectOutcome.doneIf(alone, "the last pg_rewind still runs")
+        .then(() -> instance.replacementPaths().journal().restore(draft(), deadline));
+  }
+
+  /** Runs on a copy of the control file and a link to the WAL, so the data stay as they are. */
+  private EffectOutcome dryRun(Consumer<String> onLine, Deadline deadline) throws IOException {
+    DataDirectory trial = new DataDirectory(config.stateDir().resolve("rewind-trial"));
+    DurableFiles.deleteTree(trial.path());
+    try {
+      Files.createDirectories(DurableFiles.parentOf(trial.controlFile()));
+      Files.copy(target().controlFile(), trial.controlFile());
+      Files.copy(target().path().resolve("PG_VERSION"), trial.path().resolve("PG_VERSION"));
+      Files.createSymbolicLink(trial.wal(), target().wal().toAbsolutePath());
+      nameTimeline(trial, deadline);
+      return EffectOutcome.of(
+          program(trial, List.of("--dry-run", "--progress"), onLine)
+              .runUntil(line -> line.startsWith(NEED), deadline));
+    } finally {
+      DurableFiles.deleteTree(trial.path());
+    }
+  }
+
+  /**
+   * Up to version 15, {@code pg_rewind} takes the timeline of the last checkpoint for that of the
+   * data. It then reads the wrong WAL if no checkpoint has ended since a promotion. This gives it
+   * the timeline that later versions use. The rewind replaces the control file at its end.
+   */
+  private void nameTimeline(DataDirectory data, Deadline deadline) throws IOException {
+    if (data.majorVersion() < FIRST_THAT_FINDS_ITS_TIMELINE) {
+      data.setCheckpointTimeline(ControlData.of(config, data, deadline).timeline());
+    }
+  }
+
+  private EffectOutcome saveDivergedWal(List<String> output, Deadline deadline)
+      throws IOException, SQLException {
+    Optional<Fork> divergence = output.stream().flatMap(l -> divergence(l).stream()).findFirst();
+    Optional<Lsn> common =
+        output.stream()
+            .map(COMMON::matcher)
+            .filter(Matcher::matches)
+            .map(match -> Lsn.parse(match.group(1)))
+            .findFirst();
+    if (divergence.isEmpty() || common.isEmpty()) {
+      return impossible("pg_rewind found nothing to rewind: " + output);
+    }
+    OptionalInt twin =
+        new CopySource(config, source).twin(target().history(), divergence.get().timeline());
+    if (twin.isPresent()) {
+      return impossible(
+          "%s has another timeline %d than this node, and pg_rewind cannot tell them apart"
+              .formatted(source, twin.getAsInt()));
+    }
+    fork = divergence.get().lsn();
+    segment = new CopySource(config, source).segment();
+    if (!new CopySource(config, source).hasWalFrom(fork)) {
+      return lacksWal();
+    }
+    ControlData control = ControlData.of(config, target(), deadline);
+    redo =
+        new WholeRecords(target().wal(), control.segmentBytes())
+            .redoOf(control.timeline(), common.get());
+    if (isRepeated()) {
+      return instance.replacementPaths().journal().beginsAt(common.get())
+          ? EffectOutcome.DONE
+          : impossible("the interrupted rewind began at another checkpoint than this one would");
+    }
+    instance.replacementPaths().journal().delete();
+    return new WalQuarantine(config, token)
+        .keep(target(), divergence.get(), WalQuarantine.TransferMode.COPY, deadline)
+        .then(() -> writeJournal(common.get(), control.segmentBytes(), deadline));
+  }
+
+  private EffectOutcome lacksWal() {
+    return impossible(
+        "WAL that a rewind needs was removed, so the node is cloned; a larger wal_keep_size prevents that");
+  }
+
+  /** Without room for a journal, the rewind still runs. A clone would need more room. */
+  private EffectOutcome writeJournal(Lsn checkpoint, long segmentBytes, Deadline deadline)
+      throws IOException {
+    List<Path> files = new ArrayList<>(target().segments().from(new Fork(1, redo), segmentBytes));
+    // The rewind needs room for the source's WAL as well.
+    if (CopySpace.lacks(target().path(), 2 * segmentBytes * files.size())) {
+      return EffectOutcome.DONE;
+    }
+    files.addAll(target().history().files());
+    return instance
+        .replacementPaths()
+        .journal()
+        .write(target(), files, draft(), checkpoint, deadline);
+  }
+
+  static Optional<Fork> divergence(String line) {
+    Matcher match = DIVERGENCE.matcher(line);
+    return match.matches()
+        ? Optional.of(new Fork(Integer.parseInt(match.group(2)), Lsn.parse(match.group(1))))
+        : Optional.empty();
+  }
+
+  /** Moves the data directory aside. The data are unusable from here until {@link #putBack}. */
+  EffectOutcome moveAside(Deadline deadline) throws IOException {
+    if (deadline.hasPassed()) {
+      return EffectOutcome.failed("the rewind was cancelled before it began");
+    }
+    if (isRepeated()) {
+      new HostFileBackup(config).removeFrom(draft().path());
+      return EffectOutcome.DONE;
+    }
+    if (!instance.hasEnded()) {
+      return EffectOutcome.failed("another program has started the server" + instance.survivors());
+    }
+    new HostFileBackup(config).save();
+    DurableFiles.move(instance.replacementPaths().dataDir(), draft().path());
+    new HostFileBackup(config).removeFrom(draft().path());
+    return EffectOutcome.DONE;
+  }
+
+  /** Rewinds the directory that was moved aside, and makes it this host's own again. */
+  EffectOutcome run(Deadline deadline) throws SQLException, IOException {
+    CopySource from = new CopySource(config, source);
+    int timeline = draft().checkpointTimeline();
+    nameTimeline(draft(), deadline);
+    EffectOutcome rewound =
+        EffectOutcome.of(
+            program(draft(), List.of("--progress", "--no-sync"), this::onOutputLine).run(deadline));
+    if (rewound instanceof EffectOutcome.Failed && ended && !changing && !isRepeated()) {
+      draft().setCheckpointTimeline(timeline);
+      EditedFiles _ = new HostFileBackup(config).restoreInto(draft().path());
+      return putBack().then(() -> rewound);
+    }
+    return rewound
+        .then(() ->
+            EffectOutcome.doneIf(
+                Files.exists(draft().path().resolve("backup_label")), "pg_rewind changed nothing"))
+        .then(() -> {
+          from.advanceWal();
+          ControlData control = ControlData.of(config, draft(), deadline);
+          return new WalFetch(config, source)
+              .into(draft(), segment, control.consistentFrom(), deadline)
+              .then(() -> completeWal(control));
+        })
+        .then(() -> {
+          new CopiedDataDirectory(draft()).adopt(config, source, token);
+          return EffectOutcome.DONE;
+        });
+  }
+
+  private void onOutputLine(String line) {
+    if (line.startsWith(NEED)) {
+      changing = true;
+    } else if (line.startsWith("pg_rewind: error:") || line.startsWith("pg_rewind: fatal:")) {
+      ended = true;
+    }
+    CopyProgress.parse(line).ifPresent(progress);
+  }
+
+  /** With a gap in its WAL, the server would wait forever before it accepts a session. */
+  private EffectOutcome completeWal(ControlData control) throws IOException {
+    instance.replacementPaths().journal().restoreWalBefore(fork, draft());
+    Lsn oldest = draft().segments().oldestBefore(control.consistentFrom(), control.segmentBytes());
+    return oldest.isAfter(redo) ? lacksWal() : EffectOutcome.DONE;
+  }
+
+  EffectOutcome putBack() throws IOException {
+    DurableFiles.move(draft().path(), instance.replacementPaths().dataDir());
+    new HostFileBackup(config).delete();
+    instance.replacementPaths().deleteRewinds();
+    return EffectOutcome.DONE;
+  }
+
+  private ProgramRunner program(DataDirectory target, List<String> options, Consumer<String> onLine)
+      throws IOException {
+    List<String> command = new ArrayList<>();
+    command.add(config.program("pg_rewind").toString());
+    command.add("--target-pgdata=" + target.path());
+    command.add("--source-server=" + new CopySource(config, source).conninfo());
+    // Otherwise pg_rewind would start a server itself, perhaps with the wrong configuration file.
+    command.add("--no-ensure-shutdown");
+    command.addAll(options);
+    return new ProgramRunner(command)
+        .with(SessionOptions.environment(config))
+        .inEnglish()
+        .onLine(onLine);
+  }
+}

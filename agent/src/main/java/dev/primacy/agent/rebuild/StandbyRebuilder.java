@@ -1,0 +1,236 @@
+package dev.primacy.agent.rebuild;
+
+import dev.primacy.agent.copy.CloneSlots;
+import dev.primacy.agent.copy.LongStatement;
+import dev.primacy.agent.lifecycle.ReplayUnblocker;
+import dev.primacy.agent.lifecycle.ServerStarter;
+import dev.primacy.agent.lifecycle.ServerStopper;
+import dev.primacy.api.v1.Copying;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.node.LocalEffect.Clone;
+import dev.primacy.core.node.LocalEffect.Rewind;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.monitor.IncarnationObservations;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.session.ReplayBlockReason;
+import dev.primacy.postgres.session.ServerState;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.sql.SQLTransientException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+
+/**
+ * Replaces this node's data by a rewind or a clone from another node. This may take hours. The
+ * steps that do not touch the present data let observations run meanwhile.
+ */
+public final class StandbyRebuilder {
+
+  private static final Duration INTERVAL = Duration.ofMillis(20);
+  private static final Duration STALL = Duration.ofSeconds(10);
+  private static final Duration CLEAN_STOP = Duration.ofMinutes(10);
+
+  private final LocalInstance instance;
+  private final IncarnationObservations observations;
+  private final CloneSlots slots;
+  private final Consumer<Copying> progress;
+  private final RewindAttempts attempts = new RewindAttempts();
+
+  public StandbyRebuilder(
+      LocalInstance instance,
+      IncarnationObservations observations,
+      CloneSlots slots,
+      Consumer<Copying> progress) {
+    this.instance = instance;
+    this.observations = observations;
+    this.slots = slots;
+    this.progress = progress;
+  }
+
+  public EffectOutcome clone(Clone effect, Deadline deadline) throws IOException, SQLException {
+    Optional<Address> source = Address.parse(effect.source());
+    if (source.isEmpty()) {
+      return noAddress(effect.source());
+    }
+    if (isDone(effect.token())) {
+      return EffectOutcome.DONE;
+    }
+    DataDirectoryCloner cloner =
+        new DataDirectoryCloner(instance, slots, source.get(), effect.token(), progress);
+    return prepareClone(cloner)
+        .then(() -> withoutLock(() -> cloner.copy(deadline)))
+        .then(() -> withoutLock(() -> cloner.prepareSwap(deadline)))
+        .then(() -> cloner.swap(deadline))
+        .then(() -> withoutLock(cloner::clear));
+  }
+
+  private static EffectOutcome noAddress(String source) {
+    return EffectOutcome.failed("'" + source + "' is not an address of the form host:port");
+  }
+
+  private EffectOutcome withoutLock(EffectOutcome.Attempt part) throws IOException, SQLException {
+    return instance.lock().withoutLock(part::run);
+  }
+
+  private boolean isDone(long token) throws IOException {
+    return instance.directory().contents() instanceof DataDirectory.Contents.Data
+        && instance.directory().token().equals(OptionalLong.of(token))
+        && !new StandbyNote(instance.directory()).hasDiverged();
+  }
+
+  private EffectOutcome prepareClone(DataDirectoryCloner cloner) throws IOException, SQLException {
+    if (instance.directory().isBeingBootstrapped()) {
+      // An unfinished bootstrap contains no acknowledged commit, so it may be replaced.
+      EffectOutcome _ =
+          new ServerStopper(instance).run(Deadline.in(instance.config().times().effect()));
+    }
+    return cloner.check();
+  }
+
+  public EffectOutcome rewind(Rewind effect, Deadline deadline) throws IOException, SQLException {
+    Optional<Address> source = Address.parse(effect.source());
+    if (source.isEmpty()) {
+      return noAddress(effect.source());
+    }
+    if (isDone(effect.token())) {
+      return EffectOutcome.DONE;
+    }
+    DataDirectoryRewinder rewinder =
+        new DataDirectoryRewinder(instance, source.get(), effect.token(), progress);
+    attempts.begin(effect.token());
+    try {
+      EffectOutcome outcome = attempt(rewinder, source.get(), deadline);
+      if (rewinder.isImpossible()) {
+        attempts.giveUp();
+      } else if (outcome instanceof EffectOutcome.Failed failed) {
+        attempts.failed(deadline.hasPassed() || RewindAttempts.isTransient(failed.reason()));
+      }
+      return outcome;
+    } catch (SQLException e) {
+      attempts.failed(RewindAttempts.isTransient(e));
+      throw e;
+    } catch (IOException e) {
+      attempts.failed(deadline.hasPassed());
+      throw e;
+    } finally {
+      if (instance.directory().contents() instanceof DataDirectory.Contents.Data) {
+        instance.replacementPaths().journal().delete();
+      }
+    }
+  }
+
+  /** Adds to the facts whether a rewind has failed or was interrupted, and can be tried again. */
+  public LocalFacts addRewindState(LocalFacts facts) {
+    boolean hasData = facts.systemId().isPresent();
+    try {
+      return facts.withRewindPending(
+          attempts.isPending(
+              hasData,
+              !hasData && instance.replacementPaths().journal().interrupted().isPresent()));
+    } catch (IOException e) {
+      return facts.withTrouble("cannot read the journal of the last rewind: " + e.getMessage());
+    }
+  }
+
+  private EffectOutcome attempt(DataDirectoryRewinder rewinder, Address source, Deadline deadline)
+      throws IOException, SQLException {
+    return withoutLock(() -> rewinder.check(deadline))
+        .then(() ->
+            withoutLock(() -> {
+              slots.reserve(source);
+              return EffectOutcome.DONE;
+            }))
+        .then(() -> rewinder.isRepeated() ? EffectOutcome.DONE : endCleanly(deadline))
+        .then(() -> withoutLock(() -> rewinder.prepare(deadline)))
+        .then(() -> rewinder.moveAside(deadline))
+        .then(() -> withoutLock(() -> rewinder.run(deadline)))
+        .then(rewinder::putBack);
+  }
+
+  /**
+   * Replays the server's own WAL to its end and stops the server cleanly. {@code pg_rewind} reads
+   * the WAL end from the control file, which after a crash shows only the last checkpoint.
+   */
+  private EffectOutcome endCleanly(Deadline deadline) throws IOException, SQLException {
+    EffectOutcome started = new ServerStarter(instance, observations).detached(deadline);
+    if (instance.postmaster().flatMap(observations::closedEnd).isPresent()) {
+      return stopAndWait(deadline); // it lets nobody in, but has replayed all its WAL
+    }
+    return started
+        .then(() -> awaitReplayed(deadline))
+        .then(() -> withoutLock(() -> restartpoint(deadline)))
+        .then(() -> stopAndWait(deadline));
+  }
+
+  private EffectOutcome awaitReplayed(Deadline deadline) throws IOException, SQLException {
+    Lsn before = Lsn.ZERO;
+    while (!instance.lock().await(deadline.orIn(STALL), INTERVAL, this::hasReplayEnded)) {
+      ServerState state = instance.state();
+      if (deadline.hasPassed() || state.replayed().equals(before)) {
+        throw notYet(
+            "replayed its own WAL"
+                + state.heldUp().map(why -> " (" + why.words() + ")").orElse(""));
+      }
+      before = state.replayed();
+    }
+    return EffectOutcome.doneIf(
+        instance.postmaster().isPresent(),
+        "the server ended while it replayed its own WAL; see " + instance.config().serverLog());
+  }
+
+  private boolean hasReplayEnded() throws IOException {
+    try {
+      ServerState state = instance.state();
+      if (state.heldUp().filter(ReplayBlockReason.PAUSED::equals).isPresent()) {
+        ReplayUnblocker.resume(instance.session());
+      } else if (state.heldUp().filter(ReplayBlockReason.IN_CONFLICT::equals).isPresent()) {
+        ReplayUnblocker.endReaders(instance.session());
+      }
+      return state.parkedAt().isPresent();
+    } catch (SQLException e) {
+      return instance.postmaster().isEmpty(); // otherwise it is only slow
+    }
+  }
+
+  /**
+   * Makes the restartpoint that the stop would make, while a slot keeps the WAL that the rewind
+   * reads. Only a stop without a restartpoint writes the true WAL end into the control file.
+   */
+  private EffectOutcome restartpoint(Deadline deadline) throws IOException, SQLException {
+    try (SuperuserSession session = SuperuserSession.open(instance.config(), STALL)) {
+      session.execute(
+          """
+          select pg_create_physical_replication_slot('primacy_rewind_' || pg_backend_pid(), true, true)
+          where (select count(*) from pg_replication_slots) < current_setting('max_replication_slots')::int
+          """);
+      session.disableTimeout();
+      return EffectOutcome.doneIf(
+          LongStatement.run(() -> session.execute("checkpoint"), deadline),
+          "the rewind was cancelled before it began");
+    }
+  }
+
+  private EffectOutcome stopAndWait(Deadline deadline) throws IOException, SQLException {
+    EffectOutcome _ =
+        new ServerStopper(instance).beginCleanly(); // it may just have ended by itself
+
+    if (!instance.lock().await(deadline.orIn(CLEAN_STOP), INTERVAL, instance::hasEnded)) {
+      throw notYet("stopped");
+    }
+    return EffectOutcome.DONE;
+  }
+
+  private SQLException notYet(String what) {
+    return new SQLTransientException(
+        "the server has not yet %s; the agent tries again; see %s"
+            .formatted(what, instance.config().serverLog()));
+  }
+}

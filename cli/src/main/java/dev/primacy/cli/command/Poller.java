@@ -1,0 +1,37 @@
+package dev.primacy.cli.command;
+
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+
+/**
+ * Repeats a query until it returns a result or the time limit is reached. The pauses grow to a
+ * second, so that the queries do not take the processor from the work that they wait for.
+ */
+public record Poller(Duration limit, Duration pause) {
+
+  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+
+  public Poller(Duration limit) {
+    this(limit, Duration.ofMillis(50));
+  }
+
+  public <T> Optional<T> until(Supplier<Optional<T>> question) {
+    long begun = System.nanoTime();
+    long deadline = begun + limit.toNanos();
+    while (true) {
+      Optional<T> answer = question.get();
+      if (answer.isPresent() || deadline - System.nanoTime() <= 0) {
+        return answer;
+      }
+      long grown = Math.min((System.nanoTime() - begun) / 4, LONGEST_PAUSE.toNanos());
+      LockSupport.parkNanos(Math.max(pause.toNanos(), grown));
+      if (Thread.interrupted()) {
+        throw new CommandFailure(Exit.FAILED, "interrupted");
+      }
+    }
+  }
+}

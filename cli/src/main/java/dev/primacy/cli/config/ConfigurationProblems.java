@@ -1,0 +1,30 @@
+package dev.primacy.cli.config;
+
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * The problems found in a configuration. Reading continues after each one, so that one run reports
+ * all of them.
+ */
+final class ConfigurationProblems {
+
+  private final SortedSet<ConfigurationProblem> problems = new TreeSet<>();
+
+  void add(ConfigurationProblem.Place place, String key, String what, String fix) {
+    problems.add(new ConfigurationProblem(place, key, what, fix));
+  }
+
+  void add(SourceValue setting, String what, String fix) {
+    add(setting.place(), setting.key(), what, fix);
+  }
+
+  boolean isEmpty() {
+    return problems.isEmpty();
+  }
+
+  List<ConfigurationProblem> sorted() {
+    return List.copyOf(problems);
+  }
+}

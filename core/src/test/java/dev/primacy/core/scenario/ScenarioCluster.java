@@ -1,0 +1,292 @@
+package dev.primacy.core.scenario;
+
+import static java.util.stream.Collectors.joining;
+
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.control.Controller;
+import dev.primacy.core.control.ControllerInput;
+import dev.primacy.core.control.ControllerOutput;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.observation.ProbeResult;
+import dev.primacy.core.operation.ForcedFailover;
+import dev.primacy.core.operation.Operation.Steady;
+import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.time.MonoTime;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Simulates three managers, one log and a few nodes on one clock. Every message arrives, in order,
+ * unless the story says otherwise.
+ */
+final class ScenarioCluster {
+
+  private static final int TICK_MILLIS = 50;
+
+  private final List<String> managers = List.of("m1", "m2", "m3");
+  private final SortedMap<String, Controller> controllers = new TreeMap<>();
+  private final SortedMap<NodeId, ScenarioNode> nodes = new TreeMap<>();
+  private final ArrayDeque<Runnable> mail = new ArrayDeque<>();
+  private final List<String> diary = new ArrayList<>();
+  private ClusterState state;
+  private MonoTime now = new MonoTime(0);
+  private String leader = "m1";
+  private long term = 1;
+
+  ScenarioCluster(List<String> names, Policy policy) {
+    state = ClusterState.created(new ClusterId("orders"), policy, 1);
+    managers.forEach(
+        m -> controllers.put(m, new Controller(state, managers.size(), new TreeMap<>())));
+    SortedMap<String, ScenarioServer> network = new TreeMap<>();
+    for (String name : names) {
+      NodeId id = new NodeId(name);
+      nodes.put(
+          id,
+          new ScenarioNode(
+              id, NodeSettings.at(name), new ScenarioServer(name, network), diary::add));
+    }
+    tell(leader, new ControllerInput.LeadershipGained(term));
+  }
+
+  ScenarioNode node(String name) {
+    ScenarioNode node = nodes.get(new NodeId(name));
+    if (node == null) {
+      throw new IllegalArgumentException("nobody is called " + name);
+    }
+    return node;
+  }
+
+  /** Returns what happened since the last call. */
+  List<String> diary() {
+    List<String> since = List.copyOf(diary);
+    diary.clear();
+    return since;
+  }
+
+  void lead(String manager) {
+    tell(leader, new ControllerInput.LeadershipLost());
+    leader = manager;
+    term++;
+    tell(leader, new ControllerInput.LeadershipGained(term));
+  }
+
+  /** An operator requests a switchover to this node. */
+  void switchTo(String node) {
+    Switchover order =
+        new Switchover(state.primary().orElseThrow(), new NodeId(node), "an operator");
+    commit(leader, term, state.revision(), new ReplicatedCommand.PrepareSwitchover(order));
+  }
+
+  /**
+   * An operator requests a failover to this node.
+   *
+   * @param words {@code for 40 bytes}, {@code a is down}, both or none
+   */
+  void force(String node, String words) {
+    ForcedFailover order =
+        new ForcedFailover(
+            state.epoch().next(),
+            state.primaryEpochs().getLast().primary(),
+            new NodeId(node),
+            words.endsWith("is down"),
+            Optional.of(words)
+                .filter(w -> w.contains("for "))
+                .map(w -> Long.parseLong(w.replaceAll(".*for ([0-9]+) .*", "$1")))
+                .map(bytes -> new ForcedFailover.Accepted(bytes, Optional.empty())),
+            "an operator");
+    EpochCause cause = new EpochCause(order.from(), Verdict.UNREACHABLE, List.of());
+    commit(leader, term, state.revision(), new ReplicatedCommand.BeginForcedFailover(order, cause));
+  }
+
+  /** Runs until the newest state in the log meets the condition, for a minute at most. */
+  boolean runUntil(Predicate<ClusterState> reached) {
+    for (int i = 0; i < 60_000 / TICK_MILLIS; i++) {
+      if (settle(reached)) {
+        return true;
+      }
+      tick();
+    }
+    return false;
+  }
+
+  void run(long millis) {
+    for (long i = 0; i < millis; i += TICK_MILLIS) {
+      tick();
+      settle(_ -> false);
+    }
+  }
+
+  boolean isWell() {
+    boolean asksNobody = state.policy().required() == 0;
+    return state.operation() instanceof Steady
+        && state.primaryEpochs().getLast().rules().size() == 1
+        && (asksNobody ? admitted() : syncStandbys()) == nodes.size() - 1;
+  }
+
+  private long syncStandbys() {
+    return state.primaryEpochs().getLast().newestRule().rule().syncStandbys().size();
+  }
+
+  private long admitted() {
+    return state.nodes().byId().values().stream().filter(n -> n.grant().isPresent()).count();
+  }
+
+  private boolean settle(Predicate<ClusterState> reached) {
+    while (!reached.test(state)) {
+      if (mail.isEmpty()) {
+        return false;
+      }
+      mail.remove().run();
+    }
+    return true;
+  }
+
+  private void tick() {
+    now = new MonoTime(now.nanos() + TICK_MILLIS * 1_000_000L);
+    nodes.values().forEach(node -> node.server.pass(TICK_MILLIS));
+    nodes.values().forEach(node -> mail.add(() -> act(node)));
+    managers.forEach(m -> tell(m, new ControllerInput.Tick()));
+  }
+
+  private void act(ScenarioNode node) {
+    node.act(report -> managers.forEach(m -> tell(m, new ControllerInput.Reported(report))), now);
+  }
+
+  private void tell(String manager, ControllerInput input) {
+    mail.add(() -> {
+      for (ControllerOutput output :
+          Objects.requireNonNull(controllers.get(manager)).on(input, now)) {
+        obey(manager, output);
+      }
+    });
+  }
+
+  private void obey(String manager, ControllerOutput output) {
+    long asOf = term;
+    switch (output) {
+      case ControllerOutput.Propose(long _, long basis, ReplicatedCommand command) ->
+          mail.add(() -> commit(manager, asOf, basis, command));
+      case ControllerOutput.Send(var node, var order, _) ->
+          mail.add(() -> {
+            node(node.name()).offer(order, now);
+            act(node(node.name()));
+          });
+      case ControllerOutput.Prove(long ticket) ->
+          mail.add(() ->
+              tell(
+                  manager,
+                  asOf == term
+                      ? new ControllerInput.Proven(ticket)
+                      : new ControllerInput.Unproven(ticket)));
+      case ControllerOutput.ProbeNow(var node) -> mail.add(() -> probe(manager, node));
+      case ControllerOutput.Ask(var standby, var node) ->
+          mail.add(() -> tell(manager, new ControllerInput.Asked(node, standby, answer(node))));
+      case ControllerOutput.Waiting(var reason) -> diary.add(manager + " waits: " + reason);
+      case ControllerOutput.Judged(var node, var judgement) -> {
+        if (manager.equals(leader)) {
+          diary.add("%s judges %s %s".formatted(manager, node, judgement.verdict()));
+        }
+      }
+    }
+  }
+
+  private void commit(String manager, long asOf, long basis, ReplicatedCommand command) {
+    if (asOf == term) {
+      ClusterState next = state.apply(command, basis, state.revision() + 1, 0);
+      if (!next.equals(state)) {
+        state = next;
+        diary.add("log: " + logLine(command, state));
+        managers.forEach(m -> tell(m, new ControllerInput.Committed(next)));
+      }
+    }
+    tell(manager, new ControllerInput.ProposalEnded());
+  }
+
+  private void probe(String manager, NodeId node) {
+    ProbeResult probe = new ProbeResult(new ManagerId(manager), answer(node), now);
+    managers.forEach(m -> tell(m, new ControllerInput.Probed(node, probe)));
+  }
+
+  private ProbeResult.Answer answer(NodeId node) {
+    ScenarioNode of = node(node.name());
+    if (of.isFirewalled()) {
+      return ProbeResult.Answer.REFUSED;
+    }
+    if (!of.server.isReachable()) {
+      return ProbeResult.Answer.TIMED_OUT;
+    }
+    return of.server.isRunning() ? ProbeResult.Answer.ANSWERED : ProbeResult.Answer.REFUSED;
+  }
+
+  /** Formats a command as a line of the log, given the state after it was applied. */
+  private static String logLine(ReplicatedCommand command, ClusterState after) {
+    return switch (command) {
+      case ReplicatedCommand.Register(var node, _, _) -> "Register " + node;
+      case ReplicatedCommand.UpdateSettings(var node, _) -> "UpdateSettings " + node;
+      case ReplicatedCommand.Bootstrap(var node) -> "Bootstrap " + node;
+      case ReplicatedCommand.Bootstrapped _ -> "Bootstrapped";
+      case ReplicatedCommand.PrepareSwitchover(var order) ->
+          "PrepareSwitchover %s -> %s".formatted(order.from(), order.to());
+      case ReplicatedCommand.CancelSwitchover(var problem) -> "CancelSwitchover: " + problem;
+      case ReplicatedCommand.StopPrimary(var epoch) -> "StopPrimary " + epoch;
+      case ReplicatedCommand.BeginSwitchoverEpoch(var preferred, var problem) ->
+          "BeginSwitchoverEpoch for " + preferred + problem.map(p -> ": " + p).orElse("");
+      case ReplicatedCommand.BeginEpoch(var epoch, var cause) ->
+          "BeginEpoch %s: %s %s".formatted(epoch, cause.node(), cause.verdict());
+      case ReplicatedCommand.BeginForcedFailover(var order, var cause) ->
+          "BeginForcedFailover %s: %s %s, %s%s%s"
+              .formatted(
+                  order.epoch(),
+                  cause.node(),
+                  cause.verdict(),
+                  order.to(),
+                  order.accepted().map(a -> " for " + a.bytes() + " bytes").orElse(""),
+                  order.fromIsDown() ? ", " + order.from() + " is down" : "");
+      case ReplicatedCommand.MeasureLoss(_, var primary, var bytes) ->
+          "MeasureLoss %s: %d bytes".formatted(primary, bytes);
+      case ReplicatedCommand.Choose(var epoch, var choice) ->
+          "Choose " + epoch + ": " + say(choice);
+      case ReplicatedCommand.Confirm(var epoch, _, _) -> "Confirm " + epoch;
+      case ReplicatedCommand.ChangeRule(var rule) -> "ChangeRule " + rule;
+      case ReplicatedCommand.ActivateRule _ ->
+          "ActivateRule " + after.primaryEpochs().getLast().newestRule().rule();
+      case ReplicatedCommand.GrantSyncStandby(var node) ->
+          "GrantSyncStandby " + after.nodes().grantOf(node).orElseThrow();
+      case ReplicatedCommand.OrderRebuild(var node, var reason) ->
+          "OrderRebuild " + node + ", " + reason;
+      case ReplicatedCommand.ResumeFailovers _ -> "ResumeFailovers";
+      case ReplicatedCommand.RemoveNode(var node) -> "RemoveNode " + node;
+    };
+  }
+
+  private static String say(PrimaryChoice choice) {
+    Stream<String> proofs =
+        Stream.concat(
+            choice.fences().stream().map(f -> f.getClass().getSimpleName() + " " + f.epoch()),
+            choice.completeness().stream()
+                .map(c -> c.getClass().getSimpleName() + " " + c.epoch()));
+    return "%s %s with %s, W %d; %s"
+        .formatted(
+            choice.origin() == PrimaryEpoch.Origin.REINSTATED ? "reinstate" : "promote",
+            choice.candidate(),
+            choice.followers(),
+            choice.required(),
+            proofs.collect(joining(", ")));
+  }
+}

@@ -1,0 +1,160 @@
+package dev.primacy.core.scenario;
+
+import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.node.NodeController;
+import dev.primacy.core.node.NodeControllerResult;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.Order;
+import dev.primacy.core.time.MonoTime;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** A simulated node: the agent's production controller in a loop, with a simulated server. */
+final class ScenarioNode {
+
+  private static final int MOST_STEPS = 20;
+
+  final NodeId id;
+  final ScenarioServer server;
+  private final NodeSettings settings;
+  private final Consumer<String> diary;
+  private String said = "";
+  private NodeController agent;
+  private long agentIncarnation = 1;
+  private boolean speaks = true;
+  private boolean firewalled;
+
+  ScenarioNode(NodeId id, NodeSettings settings, ScenarioServer server, Consumer<String> diary) {
+    this.id = id;
+    this.settings = settings;
+    this.server = server;
+    this.diary = diary;
+    agent =
+        new NodeController(
+            id, settings, AgentMemory.UNENROLLED, Optional.empty(), agentIncarnation);
+  }
+
+  /** Starts a new agent process, with the old state file or without any. */
+  void restartAgent(boolean withMemory) {
+    AgentMemory memory = withMemory ? agent.memory() : AgentMemory.UNENROLLED;
+    agent = new NodeController(id, settings, memory, agent.lease(), ++agentIncarnation);
+    server.watchedByAnotherAgent();
+  }
+
+  void fallSilent() {
+    speaks = false;
+  }
+
+  /** Makes the node unreachable: every connection to it is refused. */
+  void firewall() {
+    firewalled = true;
+    server.reachable(false);
+  }
+
+  boolean isFirewalled() {
+    return firewalled;
+  }
+
+  /** Ends everything that kept the node from being reached or heard. */
+  void comeBack() {
+    speaks = true;
+    firewalled = false;
+    server.reachable(true);
+  }
+
+  boolean speaks() {
+    return speaks && server.isReachable();
+  }
+
+  void offer(Order order, MonoTime now) {
+    if (speaks()) {
+      agent.offer(order, now);
+    }
+  }
+
+  /**
+   * Runs the controller until it has nothing left to do, and publishes a report after each look at
+   * the server.
+   */
+  void act(Consumer<AgentReport> publish, MonoTime now) {
+    Optional<LocalEffect> last = Optional.empty();
+    for (int i = 0; i < MOST_STEPS; i++) {
+      LocalFacts facts = server.observe();
+      NodeControllerResult step = agent.next(facts, now);
+      if (speaks()) {
+        publish.accept(agent.report(facts, now));
+      }
+      switch (step) {
+        case NodeControllerResult.Rest _ -> {
+          return;
+        }
+        case NodeControllerResult.Remember(AgentMemory memory) -> remember(memory);
+        case NodeControllerResult.Do(LocalEffect effect) -> {
+          boolean done = server.perform(effect);
+          agent.performed(effect, facts);
+          sayOnce(id + " " + say(effect) + (done ? "" : ": failed"));
+          if (!done || last.filter(effect::equals).isPresent()) {
+            return; // an effect that does not show at once gets time
+          }
+          last = Optional.of(effect);
+        }
+      }
+    }
+    throw new IllegalStateException(id + " does not come to rest");
+  }
+
+  /** Writes a line once, even if the agent tries the same thing again and again. */
+  private void sayOnce(String line) {
+    if (!line.equals(said)) {
+      said = line;
+      diary.accept(line);
+    }
+  }
+
+  private void remember(AgentMemory memory) {
+    if (!memory.enrolled()) {
+      diary.accept(id + " remembers nothing any more");
+    } else if (!say(memory.goal()).equals(say(agent.memory().goal()))) {
+      diary.accept(id + " obeys " + memory.accepted().epoch() + ": " + say(memory.goal()));
+    }
+    agent.remembered(memory);
+  }
+
+  private static String say(Goal goal) {
+    return switch (goal) {
+      case Goal.Enrol(long highest) -> "enrol, forget up to " + highest;
+      case Goal.Bootstrap _ -> "be founded";
+      case Goal.BePrimary lead ->
+          "lead on timeline %s by %s".formatted(lead.timeline(), lead.rule());
+      case Goal.BeStandby beStandby -> "stand as " + beStandby.grant();
+      case Goal.Detached _ -> "be detached";
+      case Goal.PromiseOnly _ -> "only promise";
+      case Goal.PrepareSwitchover _ -> "prepare to go";
+      case Goal.StopPrimary _ -> "retire";
+      case Goal.Stopped _ -> "be stopped";
+      case Goal.Rebuild _ -> "be rebuilt";
+    };
+  }
+
+  private static String say(LocalEffect effect) {
+    return switch (effect) {
+      case LocalEffect.CreateDatabaseCluster _ -> "bootstraps";
+      case LocalEffect.StartDetached _ -> "starts detached";
+      case LocalEffect.Stop _ -> "stops";
+      case LocalEffect.StopCleanly _ -> "stops cleanly";
+      case LocalEffect.Checkpoint _ -> "writes a checkpoint";
+      case LocalEffect.Detach _ -> "detaches";
+      case LocalEffect.Attach(var upstream, _, _) -> "attaches as " + upstream.applicationName();
+      case LocalEffect.Promote(var timeline, _, _) -> "promotes to timeline " + timeline;
+      case LocalEffect.LoadRule(_, var rule) -> "loads " + rule;
+      case LocalEffect.WriteMarker(var epoch, _, _) -> "writes marker " + epoch;
+      case LocalEffect.Rewind(var source, _) -> "rewinds to " + source;
+      case LocalEffect.Clone(var source, _) -> "clones " + source;
+    };
+  }
+}

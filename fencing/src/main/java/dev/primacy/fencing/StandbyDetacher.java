@@ -1,0 +1,102 @@
+package dev.primacy.fencing;
+
+import dev.primacy.monitor.IncarnationObservations;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.datadir.WalEndAtFollow;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.Libc;
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.session.ServerState;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Stops a standby from receiving WAL, also after restarts, until it is attached again. A
+ * configuration reload is not enough: while replay was paused or in conflict, the receiver
+ * continued to acknowledge the old primary's commits. So the settings are changed first, and then
+ * the receiver is terminated by a signal.
+ */
+public final class StandbyDetacher {
+
+  private static final Duration INTERVAL = Duration.ofMillis(1);
+
+  private final LocalInstance instance;
+  private final IncarnationObservations observations;
+
+  public StandbyDetacher(LocalInstance instance, IncarnationObservations observations) {
+    this.instance = instance;
+    this.observations = observations;
+  }
+
+  public EffectOutcome run(Deadline deadline) throws SQLException, IOException {
+    OwnedSettings settings = new OwnedSettings(instance);
+    Map<String, String> table =
+        OwnedSettings.detached(instance.config(), instance.directory().majorVersion());
+    Optional<Postmaster> running = instance.postmaster();
+    if (running.isEmpty()) {
+      settings.write(table);
+      return EffectOutcome.DONE;
+    }
+    if (!running.get().acceptsSessions()) {
+      return withoutAnswer(running.get(), settings, table);
+    }
+    ServerState state = instance.state();
+    if (!state.inRecovery()) {
+      return EffectOutcome.failed("the server runs as a primary");
+    }
+    observations.observe(state);
+    boolean silent =
+        !state.receiver() && !state.restores() && state.settings().primaryConninfo().isBlank();
+    EffectOutcome loaded = settings.put(table, deadline);
+    if (loaded instanceof EffectOutcome.Failed || silent) {
+      return loaded;
+    }
+    return end(running.get(), deadline);
+  }
+
+  /**
+   * Does everything that is possible without a session. It reports a failure, because success
+   * cannot be checked.
+   */
+  private static EffectOutcome withoutAnswer(
+      Postmaster postmaster, OwnedSettings settings, Map<String, String> table) throws IOException {
+    settings.write(table);
+    postmaster.signal(Libc.SIGHUP);
+    for (int pid : postmaster.receivers()) {
+      Libc.kill(pid, Libc.SIGTERM);
+    }
+    return EffectOutcome.failed(
+        "PostgreSQL accepts no connections; its status is '" + postmaster.status() + "'");
+  }
+
+  private EffectOutcome end(Postmaster postmaster, Deadline deadline)
+      throws SQLException, IOException {
+    SuperuserSession session = instance.session();
+    boolean gone =
+        deadline.await(
+            INTERVAL,
+            () -> {
+              List<Integer> receivers = receivers(session);
+              receivers.forEach(pid -> Libc.kill(pid, Libc.SIGTERM));
+              return receivers.isEmpty() && postmaster.receivers().isEmpty();
+            });
+    if (gone) {
+      new WalEndAtFollow(instance.directory()).restore();
+    }
+    return EffectOutcome.doneIf(gone, "the WAL receiver process does not end");
+  }
+
+  /** Lists all receivers, including one that is still connecting. */
+  private static List<Integer> receivers(SuperuserSession session) throws SQLException {
+    return session.query(
+        "select pid from pg_stat_get_activity(null) where backend_type = 'walreceiver'",
+        row -> row.getInt(1));
+  }
+}
