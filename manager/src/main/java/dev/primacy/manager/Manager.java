@@ -89,6 +89,7 @@ public final class Manager implements AutoCloseable {
         new TopologyPublisher(
             settings.id(),
             log::status,
+            () -> log.state().highestDeletedRevision(),
             TopologyPublisher.MAX_SUBSCRIBERS,
             ApiPort::awaitNetworkThreads);
     AgentStreams agents =

@@ -56,6 +56,11 @@ public record AllClusters(
    */
   public record Tombstone(RecoveryGeneration generation, Epoch epoch, long revision) {}
 
+  /** The highest revision that a deleted cluster had reached; 0 if none was deleted. */
+  public long highestDeletedRevision() {
+    return deleted.values().stream().mapToLong(Tombstone::revision).max().orElse(0);
+  }
+
   /** Whether a record or an order with these numbers belongs to a cluster that was deleted. */
   public boolean wasDeleted(
       ClusterId id, RecoveryGeneration generation, Epoch epoch, long revision) {

@@ -5,6 +5,7 @@ import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.time.MonoTime;
@@ -66,7 +67,11 @@ public record AgentReport(
    */
   public boolean isBeyond(ClusterState state) {
     return state.generation().isBefore(memory.accepted().generation())
-        || (state.epoch().equals(Epoch.NONE) && !promised().equals(Epoch.NONE));
+        || (state.epoch().equals(Epoch.NONE) && !promised().equals(Epoch.NONE))
+        // A cluster with the name of a deleted one begins at that cluster's last epoch.
+        || (state.operation() instanceof Operation.Created
+            && state.generation().equals(memory.accepted().generation())
+            && state.epoch().isBefore(promised()));
   }
 
   /**

@@ -64,6 +64,17 @@ final class DeletedClusterTest {
     assertThat(all.wasDeleted(id, old.generation().next(7), Epoch.NONE, 1)).isFalse();
   }
 
+  @Test
+  void aRecordWithoutAPrimaryIsOutdatedIfAnAgentHasPromisedALaterEpoch() {
+    delete();
+    apply(new Change.CreateCluster(id, Policy.QUORUM));
+    var cluster = aCluster().withPrimary("a").withStandby("b");
+    NodeId node = new NodeId("b");
+    assertThat(cluster.view().report(node).orElseThrow().isBeyond(state())).isFalse();
+    cluster.memory("b", memory -> memory.accepted(5, 1, 100));
+    assertThat(cluster.view().report(node).orElseThrow().isBeyond(state())).isTrue();
+  }
+
   private boolean wasDeleted(ClusterState state) {
     return all.wasDeleted(id, state.generation(), state.epoch(), state.revision());
   }

@@ -33,6 +33,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -54,6 +55,7 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
 
   private final ManagerId self;
   private final Supplier<LogStatus> log;
+  private final LongSupplier highestDeletedRevision;
   private final ConcurrentSkipListMap<ClusterId, ClusterTopology> topologies =
       new ConcurrentSkipListMap<>();
   // What subscribers are sent. It takes the newest lag from the topologies with each heartbeat.
@@ -71,9 +73,14 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
    * @param awaitNetwork waits until the network threads have caught up
    */
   public TopologyPublisher(
-      ManagerId self, Supplier<LogStatus> log, int maxSubscribers, Runnable awaitNetwork) {
+      ManagerId self,
+      Supplier<LogStatus> log,
+      LongSupplier highestDeletedRevision,
+      int maxSubscribers,
+      Runnable awaitNetwork) {
     this.self = self;
     this.log = log;
+    this.highestDeletedRevision = highestDeletedRevision;
     this.maxSubscribers = maxSubscribers;
     permits = new Semaphore(maxSubscribers);
     sender = new TopologySender(offered::get, awaitNetwork);
@@ -167,12 +174,13 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
 
   /**
    * Returns how far this manager has come. After a recovery from the agents' records, the revisions
-   * of a cluster are higher than all indices of the new log.
+   * of a cluster are higher than all indices of the new log. A subscriber remembers them after that
+   * cluster is deleted, and would take this manager for outdated if the number fell.
    */
   private long revision(LogStatus status) {
     return topologies.values().stream()
         .mapToLong(ClusterTopology::revision)
-        .reduce(status.applied(), Math::max);
+        .reduce(Math.max(status.applied(), highestDeletedRevision.getAsLong()), Math::max);
   }
 
   public int subscribers() {

@@ -51,7 +51,11 @@ final class SubscriberOfManyClustersTest {
   private final GrpcMessageCounter sentByGrpc = new GrpcMessageCounter();
   private final TopologyPublisher publisher =
       new TopologyPublisher(
-          new ManagerId("m1"), this::log, TopologyPublisher.MAX_SUBSCRIBERS, this::awaitNetwork);
+          new ManagerId("m1"),
+          this::log,
+          () -> 0,
+          TopologyPublisher.MAX_SUBSCRIBERS,
+          this::awaitNetwork);
   private volatile Runnable network = ApiPort::awaitNetworkThreads;
   private volatile Runnable whileSubscribing = () -> {};
   private Server server;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.api.v1.GetTopologyRequest;
 import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
@@ -29,6 +30,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
@@ -48,9 +50,14 @@ final class TopologyPublisherTest {
   private static final String LARGE = "x".repeat(WatchingClient.WINDOW / 2);
 
   private final ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
+  private final AtomicLong deletedRevision = new AtomicLong();
   private final TopologyPublisher publisher =
       new TopologyPublisher(
-          new ManagerId("m1"), TopologyPublisherTest::log, MAX_SUBSCRIBERS, () -> {});
+          new ManagerId("m1"),
+          TopologyPublisherTest::log,
+          deletedRevision::get,
+          MAX_SUBSCRIBERS,
+          () -> {});
   private LoopbackServer server;
   private ManagedChannel channel;
 
@@ -71,6 +78,16 @@ final class TopologyPublisherTest {
     channel.shutdownNow();
     server.close();
     publisher.close();
+  }
+
+  @Test
+  void theRevisionDoesNotFallBelowThatOfADeletedCluster() {
+    long recovered = 1L << 50;
+    deletedRevision.set(recovered);
+    publisher.withdraw(cluster.state().id());
+    var answer =
+        TopologyServiceGrpc.newBlockingStub(channel).get(GetTopologyRequest.getDefaultInstance());
+    assertThat(answer.getRevision()).isEqualTo(recovered);
   }
 
   @Test
