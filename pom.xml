@@ -74,7 +74,8 @@
     <it.tags>basic</it.tags>
     <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseSerialGC ${test.jvm} ${huge.pages} -Dslf4j.internal.verbosity=ERROR</argLine>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
-    <surefire.printSummary>false</surefire.printSummary>
+    <!-- Prints the failures and one total for each module, but no line for each class of unit tests. -->
+    <test.totalsOnly>true</test.totalsOnly>
   </properties>
 
   <dependencyManagement>
@@ -248,6 +249,9 @@
           <version>3.6.1</version>
           <configuration>
             <trimStackTrace>true</trimStackTrace>
+            <statelessTestsetInfoReporter>
+              <disable>${test.totalsOnly}</disable>
+            </statelessTestsetInfoReporter>
           </configuration>
         </plugin>
         <plugin>
@@ -390,7 +394,7 @@
       </modules>
       <properties>
         <it.tags>(any() | none())</it.tags>
-        <surefire.printSummary>true</surefire.printSummary>
+        <test.totalsOnly>false</test.totalsOnly>
         <!-- check, apply or skip -->
         <format>check</format>
       </properties>
