@@ -66,7 +66,7 @@ public final class AgentLoop {
   private static final NodeControllerResult AS_ORDERED =
       new NodeControllerResult.Rest(NodeControllerResult.Why.AS_ORDERED);
 
-  private static final int BUSY_FOR = 10; // in units of Pace.briskFor
+  private static final int BUSY_FOR = 10; // in units of Pace.fastFor
 
   private final NodeController controller;
   private final Safeguards safeguards;
