@@ -55,7 +55,7 @@ final class RequestAudit implements ServerInterceptor {
         super.onMessage(message);
       }
 
-      /** Runs the handler, which answers on this thread. */
+      // Runs the handler, which answers on this thread.
       @Override
       public void onHalfClose() {
         try {
