@@ -294,7 +294,8 @@ public final class LocalFactsCollector implements AutoCloseable {
       details.setReplayPace(pace(state, standby.end().lsn()));
     } else {
       // If a standby has left an old connection behind, the one that has got furthest counts.
-      state.walsenders().stream()
+      state.walsenders().reversed().stream()
+          .filter(sender -> !sender.row().replayed().equals(Lsn.ZERO))
           .sorted(Comparator.comparing(sender -> sender.row().written()))
           .forEach(sender -> details.putStandbyLags(sender.row().applicationName(), sender.lag()));
     }
