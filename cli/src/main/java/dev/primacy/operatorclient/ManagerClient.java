@@ -179,12 +179,17 @@ public final class ManagerClient implements AutoCloseable {
    * be repeated, because completed steps are not done again.
    */
   public <T> T recovery(Function<RecoveryServiceBlockingStub, T> request) {
-    return ask(
-        channel ->
-            request.apply(
-                RecoveryServiceGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(REPAIR.toSeconds(), TimeUnit.SECONDS)),
-        Kind.REPEATABLE_CHANGE);
+    return ask(channel -> request.apply(recoveryStub(channel)), Kind.REPEATABLE_CHANGE);
+  }
+
+  /** Sends a dry run of such a request, which changes nothing. */
+  public <T> T recoveryDryRun(Function<RecoveryServiceBlockingStub, T> request) {
+    return ask(channel -> request.apply(recoveryStub(channel)), Kind.QUESTION);
+  }
+
+  private static RecoveryServiceBlockingStub recoveryStub(ManagedChannel channel) {
+    return RecoveryServiceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(REPAIR.toSeconds(), TimeUnit.SECONDS);
   }
 
   private OperatorServiceBlockingStub operators(ManagedChannel channel) {
@@ -229,7 +234,19 @@ public final class ManagerClient implements AutoCloseable {
       Optional<Refusal> notNow = Optional.empty();
       boolean isSilent = false;
       for (Address address : List.copyOf(askingOrder)) {
-        switch (ask(address, question, kind)) {
+        Try<T> tried;
+        try {
+          tried = ask(address, question, kind);
+        } catch (CommandFailure refused) {
+          if (unknown.isEmpty()) {
+            throw refused;
+          }
+          // This attempt has changed nothing, but the earlier one still may.
+          throw new CommandFailure(
+              Exit.STILL_RUNNING,
+              unknown.get() + "; a later attempt was refused: " + refused.getMessage());
+        }
+        switch (tried) {
           case Try.Answered<T>(T answer) -> {
             return answer;
           }

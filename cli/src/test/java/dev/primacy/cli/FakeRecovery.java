@@ -1,5 +1,6 @@
 package dev.primacy.cli;
 
+import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.LeaveGroupRequest;
 import dev.primacy.api.v1.LeaveGroupResponse;
 import dev.primacy.api.v1.LostCluster;
@@ -13,8 +14,10 @@ import dev.primacy.api.v1.ReplaceManagerRequest;
 import dev.primacy.api.v1.ReplaceManagerResponse;
 import dev.primacy.api.v1.StatusResponse;
 import io.grpc.stub.StreamObserver;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.function.Consumer;
 
 /**
@@ -25,6 +28,7 @@ public final class FakeRecovery extends RecoveryServiceGrpc.RecoveryServiceImplB
 
   private static final List<String> ALL = List.of("m1", "m2", "m3");
 
+  private final Queue<Refusal> refusals = new ArrayDeque<>();
   private final Consumer<StatusResponse> tell;
   private final List<String> lost = new ArrayList<>();
   private boolean isRecordLost;
@@ -77,9 +81,18 @@ public final class FakeRecovery extends RecoveryServiceGrpc.RecoveryServiceImplB
     observer.onCompleted();
   }
 
+  /** Refuses the next request for a replacement that no earlier call of this method refuses. */
+  public synchronized void refuseOnce(Refusal.Reason reason, String message) {
+    refusals.add(Refusal.of(reason, message));
+  }
+
   @Override
   public synchronized void replaceManager(
       ReplaceManagerRequest request, StreamObserver<ReplaceManagerResponse> observer) {
+    if (!refusals.isEmpty()) {
+      observer.onError(refusals.remove().toException());
+      return;
+    }
     boolean begun = lost.remove(request.getManager());
     answer(
         observer,

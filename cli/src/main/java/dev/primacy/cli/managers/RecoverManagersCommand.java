@@ -120,12 +120,12 @@ final class RecoverManagersCommand extends RemoteCommand {
             .isPresent();
     return isSettled && isLed(managers)
         ? Optional.empty()
-        : Optional.of(managers.recovery(r -> r.leaveGroup(leave(true))));
+        : Optional.of(managers.recoveryDryRun(r -> r.leaveGroup(leave(true))));
   }
 
   private boolean isLost(ManagerClient managers) {
     try {
-      var _ = managers.recovery(r -> r.leaveGroup(leave(true)));
+      var _ = managers.recoveryDryRun(r -> r.leaveGroup(leave(true)));
       return true;
     } catch (CommandFailure e) {
       return false;
@@ -247,6 +247,8 @@ final class RecoverManagersCommand extends RemoteCommand {
             .setDryRun(only)
             .setRequestedBy(System.getProperty("user.name", "unknown"))
             .build();
-    return managers.recovery(r -> r.recoverCluster(request));
+    return only
+        ? managers.recoveryDryRun(r -> r.recoverCluster(request))
+        : managers.recovery(r -> r.recoverCluster(request));
   }
 }

@@ -2,6 +2,7 @@ package dev.primacy.cli.managers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.Refusal;
 import dev.primacy.cli.FakeOperators;
 import dev.primacy.cli.Main;
 import dev.primacy.cli.command.CommandContext;
@@ -66,6 +67,13 @@ final class ManagersCommandTest {
         .isEqualTo("m1 takes part in the group again, as a new member\n(0)");
     assertThat(run("managers replace m1"))
         .isEqualTo("m1 already takes part in the group; nothing was done\n(0)");
+  }
+
+  @Test
+  void aRefusedRepetitionDoesNotHideThatTheFirstAttemptMayStillSucceed() {
+    manager.recovery().refuseOnce(Refusal.Reason.OUTCOME_UNKNOWN, "not confirmed");
+    manager.recovery().refuseOnce(Refusal.Reason.NOT_READY, "busy");
+    assertThat(run("managers replace m1")).contains("not confirmed", "busy").endsWith("(4)");
   }
 
   @Test

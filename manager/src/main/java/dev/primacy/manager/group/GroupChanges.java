@@ -129,6 +129,10 @@ public final class GroupChanges {
                 .formatted(manager, reason));
       }
       LOGGER.info("{} was removed from the group", manager);
+    } else if (!status.hasCommittedMembers()) {
+      // An earlier request may have begun this removal, and the group can still take it back.
+      throw refusal(
+          Reason.OUTCOME_UNKNOWN, "a change of the group is not confirmed yet; repeat the command");
     }
     return RemoveManagerResponse.newBuilder()
         .setRemoved(member.isPresent())
