@@ -27,7 +27,7 @@ final class SlowClusterTest {
 
   @Test
   void switchoversNeedNoFailoverAndNoRebuild() {
-    for (long seed = 1; seed <= Long.getLong("seeds", 50); seed++) {
+    for (long seed = 1; seed <= Long.getLong("seeds.slow", 50); seed++) {
       Stage stage =
           new Stage(ScenarioDraft.slowWithoutFaults(seed).build(), Integer.getInteger("trace", 0));
       SeededRandom random = new SeededRandom(seed);
