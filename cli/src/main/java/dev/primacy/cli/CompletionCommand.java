@@ -14,14 +14,14 @@ import picocli.CommandLine.Command;
     })
 final class CompletionCommand implements Runnable {
 
-  private final CommandContext shell;
+  private final CommandContext context;
 
-  CompletionCommand(CommandContext shell) {
-    this.shell = shell;
+  CompletionCommand(CommandContext context) {
+    this.context = context;
   }
 
   @Override
   public void run() {
-    shell.out().print(AutoComplete.bash("primacy", Main.commandLine(shell)));
+    context.out().print(AutoComplete.bash("primacy", Main.commandLine(context)));
   }
 }

@@ -35,17 +35,17 @@ final class ManualPages implements Runnable {
   @Parameters(paramLabel = "DIRECTORY", description = "The directory. It is created if necessary.")
   private Path directory = Path.of("");
 
-  private final CommandContext shell;
+  private final CommandContext context;
 
-  ManualPages(CommandContext shell) {
-    this.shell = shell;
+  ManualPages(CommandContext context) {
+    this.context = context;
   }
 
   @Override
   public void run() {
     try {
       Files.createDirectories(directory);
-      write(Main.commandLine(shell).setUsageHelpAutoWidth(false).setUsageHelpWidth(ONE_LINE));
+      write(Main.commandLine(context).setUsageHelpAutoWidth(false).setUsageHelpWidth(ONE_LINE));
     } catch (IOException e) {
       throw new CommandFailure(Exit.FAILED, "cannot write the manual pages: " + e);
     }

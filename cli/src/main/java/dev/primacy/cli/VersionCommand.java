@@ -12,15 +12,15 @@ import picocli.CommandLine.IVersionProvider;
     description = "Prints the version of Primacy and of Java.")
 final class VersionCommand implements Runnable, IVersionProvider {
 
-  private final CommandContext shell;
+  private final CommandContext context;
 
-  VersionCommand(CommandContext shell) {
-    this.shell = shell;
+  VersionCommand(CommandContext context) {
+    this.context = context;
   }
 
   @Override
   public void run() {
-    shell.out().println(text());
+    context.out().println(text());
   }
 
   @Override

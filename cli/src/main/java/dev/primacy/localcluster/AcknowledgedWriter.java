@@ -56,7 +56,7 @@ public final class AcknowledgedWriter implements AutoCloseable {
 
   private final ConnectionString target;
   private final Duration pause;
-  private final Duration patience;
+  private final Duration timeout;
   private final Thread thread;
   private volatile boolean isRunning = true;
 
@@ -70,10 +70,10 @@ public final class AcknowledgedWriter implements AutoCloseable {
   private Optional<Address> lastServer = Optional.empty();
   private Optional<Address> silent = Optional.empty();
 
-  private AcknowledgedWriter(ConnectionString target, Duration pause, Duration patience) {
+  private AcknowledgedWriter(ConnectionString target, Duration pause, Duration timeout) {
     this.target = target;
     this.pause = pause;
-    this.patience = patience;
+    this.timeout = timeout;
     this.thread = Thread.ofPlatform().name("writer").daemon().unstarted(this::run);
   }
 
@@ -92,11 +92,11 @@ public final class AcknowledgedWriter implements AutoCloseable {
    * error.
    *
    * @param pause the time between two rows
-   * @param patience the time limit of each call, in whole seconds
+   * @param timeout the time limit of each call, in whole seconds
    */
-  public static AcknowledgedWriter start(ConnectionString target, Duration pause, Duration patience)
+  public static AcknowledgedWriter start(ConnectionString target, Duration pause, Duration timeout)
       throws SQLException {
-    AcknowledgedWriter writer = new AcknowledgedWriter(target, pause, patience);
+    AcknowledgedWriter writer = new AcknowledgedWriter(target, pause, timeout);
     try (Connection connection = writer.connect();
         Statement statement = connection.createStatement()) {
       statement.execute(
@@ -302,7 +302,7 @@ public final class AcknowledgedWriter implements AutoCloseable {
    */
   Comparison compareOnLastServer() throws SQLException {
     Rows rows = rows();
-    return compare(rows.numbers(), List.of(rows.lastServer().orElseThrow()), patience);
+    return compare(rows.numbers(), List.of(rows.lastServer().orElseThrow()), timeout);
   }
 
   private Comparison compare(BitSet expected, List<Address> servers, Duration limit)
@@ -335,7 +335,7 @@ public final class AcknowledgedWriter implements AutoCloseable {
     return connect(
         target.addresses().stream().filter(address -> !isLeftOut(address)).toList(),
         "primary",
-        patience);
+        timeout);
   }
 
   private Connection connect(List<Address> addresses, String type, Duration limit)
@@ -368,7 +368,7 @@ public final class AcknowledgedWriter implements AutoCloseable {
     isRunning = false;
     LockSupport.unpark(thread);
     try {
-      thread.join(patience);
+      thread.join(timeout);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

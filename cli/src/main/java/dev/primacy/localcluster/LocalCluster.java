@@ -68,8 +68,9 @@ public final class LocalCluster implements AutoCloseable {
   private final LocalClusterProcesses processes;
   private @Nullable ManagerClient managers; // guarded by this
 
-  private LocalCluster(LocalClusterLayout.Spec spec, Optional<HostPlacement> site, boolean learns) {
-    this.plan = LocalClusterLayout.of(spec, site.orElseGet(() -> Ports.ofThisHost(ports)));
+  private LocalCluster(
+      LocalClusterLayout.Spec spec, Optional<HostPlacement> placement, boolean learns) {
+    this.plan = LocalClusterLayout.of(spec, placement.orElseGet(() -> Ports.ofThisHost(ports)));
     this.processes =
         new LocalClusterProcesses(plan, StagedProgram.launcher(plan.program()), learns);
   }
@@ -80,8 +81,8 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   /** Writes all files for a cluster on the given hosts, but starts no process. */
-  public static LocalCluster prepare(LocalClusterLayout.Spec spec, HostPlacement site) {
-    return written(new LocalCluster(spec, Optional.of(site), false));
+  public static LocalCluster prepare(LocalClusterLayout.Spec spec, HostPlacement placement) {
+    return written(new LocalCluster(spec, Optional.of(placement), false));
   }
 
   /** Writes all files for a cluster whose processes save a start-up cache when they end. */
@@ -346,7 +347,7 @@ public final class LocalCluster implements AutoCloseable {
   public void switchover(NodeId to) {
     long deadline = System.nanoTime() + READY.toNanos();
     SwitchoverResponse response = requestSwitchover(to);
-    while (comesByItself(response) && deadline - System.nanoTime() > 0) {
+    while (isTransientRefusal(response) && deadline - System.nanoTime() > 0) {
       pause();
       response = requestSwitchover(to);
     }
@@ -356,7 +357,7 @@ public final class LocalCluster implements AutoCloseable {
     }
   }
 
-  private static boolean comesByItself(SwitchoverResponse refused) {
+  private static boolean isTransientRefusal(SwitchoverResponse refused) {
     List<SwitchoverFinding> failed =
         refused.getFindingsList().stream().filter(finding -> !finding.getPassed()).toList();
     return !failed.isEmpty()
@@ -475,7 +476,7 @@ public final class LocalCluster implements AutoCloseable {
   /** Removes all files, including logs. Call it after all processes have ended. */
   public void removeFiles() {
     try {
-      Leftovers.remove(plan.directory());
+      PlaygroundCleaner.remove(plan.directory());
     } catch (IOException e) {
       throw new CommandFailure(
           Exit.FAILED, "cannot remove all of %s: %s".formatted(plan.directory(), e.getMessage()));

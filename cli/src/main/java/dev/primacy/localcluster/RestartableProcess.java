@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 /** A process of the playground, which can be restarted: a manager or an agent. */
 final class RestartableProcess {
 
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final String name;
   private final List<String> command;
@@ -109,8 +109,8 @@ final class RestartableProcess {
   synchronized void awaitEnd() {
     process.ifPresent(p -> {
       try {
-        if (!p.waitFor(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)) {
-          p.destroyForcibly().waitFor(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+        if (!p.waitFor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+          p.destroyForcibly().waitFor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         }
       } catch (InterruptedException e) {
         p.destroyForcibly();

@@ -124,19 +124,19 @@ public final class ManagerClient implements AutoCloseable {
 
     Optional<Address> member = Optional.empty();
     for (Address address : List.copyOf(askingOrder)) {
-      Optional<StatusResponse> told = answer(ask(address, this::status, Kind.QUESTION));
-      if (told.filter(ManagerClient::isFromLeader).isPresent()) {
+      Optional<StatusResponse> reported = answer(ask(address, this::status, Kind.QUESTION));
+      if (reported.filter(ManagerClient::isFromLeader).isPresent()) {
         return Optional.of(address);
       }
       Optional<Address> named =
-          told.stream()
+          reported.stream()
               .flatMap(ManagerClient::leaders)
               .flatMap(m -> Address.parse(m.getAddress()).stream())
               .findFirst();
       if (named.isPresent()) {
         return named;
       }
-      member = member.or(() -> told.filter(ManagerClient::isFromMember).map(_ -> address));
+      member = member.or(() -> reported.filter(ManagerClient::isFromMember).map(_ -> address));
     }
     return member;
   }
@@ -150,7 +150,7 @@ public final class ManagerClient implements AutoCloseable {
   }
 
   private static <T> Optional<T> answer(Try<T> tried) {
-    return tried instanceof Try.Answered<T>(T told) ? Optional.of(told) : Optional.empty();
+    return tried instanceof Try.Answered<T>(T reported) ? Optional.of(reported) : Optional.empty();
   }
 
   private static boolean isFromLeader(StatusResponse status) {

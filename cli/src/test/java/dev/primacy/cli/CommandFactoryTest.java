@@ -72,7 +72,7 @@ final class CommandFactoryTest {
       StatusResponse.Builder yesterday = Answers.status().toBuilder().setAnsweredBy("m1");
       yesterday.getClustersBuilder(0).setEpoch(1);
       yesterday.getManagersBuilder(1).setAddress(manager.address());
-      restarted.tell(yesterday.build());
+      restarted.reportStatus(yesterday.build());
       assertThat(run("status", "--managers", restarted.address())).isZero();
       assertThat(out()).startsWith("orders  epoch 2  steady");
     }
@@ -80,9 +80,9 @@ final class CommandFactoryTest {
 
   @Test
   void statusIsWhatAnyManagerKnowsWhereTheLeaderDoesNotAnswer() {
-    StatusResponse.Builder told = Answers.status().toBuilder().setAnsweredBy("m1");
-    told.getManagersBuilder(1).setAddress("127.0.0.1:1");
-    manager.tell(told.build());
+    StatusResponse.Builder reported = Answers.status().toBuilder().setAnsweredBy("m1");
+    reported.getManagersBuilder(1).setAddress("127.0.0.1:1");
+    manager.reportStatus(reported.build());
     assertThat(run("status")).isZero();
     assertThat(out()).startsWith("orders  epoch 2  steady");
   }
@@ -296,7 +296,7 @@ final class CommandFactoryTest {
   }
 
   @Test
-  void anOrderThatMayHaveBeenHeardIsNotGivenTwice() throws IOException {
+  void aRequestThatMayHaveBeenHeardIsNotGivenTwice() throws IOException {
     manager.fallSilent();
     try (FakeOperators other = FakeOperators.start()) {
       String both = manager.address() + "," + other.address();
@@ -307,7 +307,7 @@ final class CommandFactoryTest {
   }
 
   @Test
-  void anOrderThatNobodyHeardGoesToAnotherManager() throws IOException {
+  void aRequestThatNobodyHeardGoesToAnotherManager() throws IOException {
     environment.put("PRIMACY_MANAGERS", "127.0.0.1:" + freePort() + "," + manager.address());
     assertThat(run("cluster", "create", "x")).isZero();
   }
@@ -342,7 +342,7 @@ final class CommandFactoryTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"manager", "agent"})
-  void aBadConfigurationIsToldWholeAndNothingStarts(String role) {
+  void aBadConfigurationIsReportedWholeAndNothingStarts(String role) {
     String file = home.resolve("no.yaml").toString();
     assertThat(run(role, "--config", file)).isEqualTo(78);
     assertThat(err().lines().toList())

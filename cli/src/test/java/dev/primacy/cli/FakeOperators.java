@@ -76,11 +76,11 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   private volatile StatusResponse status = Answers.status();
   private volatile boolean losesNothing;
   private volatile boolean isUnseen;
-  private volatile String hindrance = "";
+  private volatile String obstacle = "";
   private volatile List<PreflightWarning> warnings = List.of();
   private volatile Outcome outcome = Outcome.OUTCOME_CONFIRMED;
-  private final FakeRecovery recovery = new FakeRecovery(this::tell);
-  private final AtomicInteger ordered = new AtomicInteger();
+  private final FakeRecovery recovery = new FakeRecovery(this::reportStatus);
+  private final AtomicInteger acceptedRequests = new AtomicInteger();
   private final List<String> restarted = new CopyOnWriteArrayList<>();
 
   private FakeOperators() throws IOException {
@@ -119,13 +119,13 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
     return recovery;
   }
 
-  public void tell(StatusResponse next) {
+  public void reportStatus(StatusResponse next) {
     status = next;
   }
 
   /** From now on something stands in the way of every switchover. */
   public void hinder(String found) {
-    hindrance = found;
+    obstacle = found;
   }
 
   /** From now on a switchover costs something. */
@@ -154,8 +154,8 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   }
 
   /** How many switchovers were ordered. */
-  public int ordered() {
-    return ordered.get();
+  public int acceptedRequests() {
+    return acceptedRequests.get();
   }
 
   /** The nodes whose servers were restarted, in this order. */
@@ -202,9 +202,9 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   @Override
   public void switchover(SwitchoverRequest request, StreamObserver<SwitchoverResponse> observer) {
     String to = request.getTo().isEmpty() ? "n1" : request.getTo();
-    boolean orders = !request.getDryRun() && hindrance.isEmpty();
-    if (orders) {
-      ordered.incrementAndGet();
+    boolean accepts = !request.getDryRun() && obstacle.isEmpty();
+    if (accepts) {
+      acceptedRequests.incrementAndGet();
       startAgain("n2");
     }
     answer(
@@ -213,12 +213,12 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
         SwitchoverResponse.newBuilder()
             .setFrom("n2")
             .setTo(to)
-            .setOperation(orders ? SWITCHOVER : 0)
+            .setOperation(accepts ? SWITCHOVER : 0)
             .addFindings(
                 SwitchoverFinding.newBuilder()
                     .setCheck(SwitchoverCheck.SWITCHOVER_CHECK_TARGET_STREAMS)
-                    .setPassed(hindrance.isEmpty())
-                    .setFound(hindrance.isEmpty() ? "n1 streams from the primary" : hindrance))
+                    .setPassed(obstacle.isEmpty())
+                    .setFound(obstacle.isEmpty() ? "n1 streams from the primary" : obstacle))
             .addAllWarnings(warnings)
             .build());
   }
@@ -226,22 +226,22 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   @Override
   public void failover(FailoverRequest request, StreamObserver<FailoverResponse> observer) {
     boolean states =
-        request.getPrimaryIsDown() && request.hasAcceptDataLoss() && hindrance.isEmpty();
-    boolean orders = !request.getDryRun() && (losesNothing || states);
-    if (orders) {
-      ordered.incrementAndGet();
+        request.getPrimaryIsDown() && request.hasAcceptDataLoss() && obstacle.isEmpty();
+    boolean accepts = !request.getDryRun() && (losesNothing || states);
+    if (accepts) {
+      acceptedRequests.incrementAndGet();
     }
     FailoverResponse.Builder response =
         FailoverResponse.newBuilder()
             .setFrom("n2")
             .setTo(request.getTo())
-            .setOperation(orders ? SWITCHOVER : 0)
+            .setOperation(accepts ? SWITCHOVER : 0)
             .setFencing(losesNothing ? Fencing.FENCING_PROVABLE : Fencing.FENCING_NEEDS_STATEMENT)
             .addFindings(
                 FailoverFinding.newBuilder()
                     .setCheck(FailoverCheck.FAILOVER_CHECK_NODE_HOLDS_MOST)
-                    .setPassed(hindrance.isEmpty())
-                    .setFound(hindrance.isEmpty() ? "no node holds more" : hindrance));
+                    .setPassed(obstacle.isEmpty())
+                    .setFound(obstacle.isEmpty() ? "no node holds more" : obstacle));
     if (!losesNothing) {
       response.addGaps(
           UnprovenRule.newBuilder()
@@ -324,7 +324,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
         observer,
         ResumeFailoversResponse.newBuilder()
             .setCluster(request.getCluster())
-            .setCounted(ordered.getAndIncrement() == 0 ? 5 : 0)
+            .setCounted(acceptedRequests.getAndIncrement() == 0 ? 5 : 0)
             .build());
   }
 
@@ -333,7 +333,9 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
     answer(
         request,
         observer,
-        ReinitNodeResponse.newBuilder().setUnderWay(ordered.getAndIncrement() > 0).build());
+        ReinitNodeResponse.newBuilder()
+            .setUnderWay(acceptedRequests.getAndIncrement() > 0)
+            .build());
   }
 
   @Override

@@ -29,22 +29,22 @@ public final class FakeRecovery extends RecoveryServiceGrpc.RecoveryServiceImplB
   private static final List<String> ALL = List.of("m1", "m2", "m3");
 
   private final Queue<Refusal> refusals = new ArrayDeque<>();
-  private final Consumer<StatusResponse> tell;
+  private final Consumer<StatusResponse> statusListener;
   private final List<String> lost = new ArrayList<>();
   private boolean isRecordLost;
   private List<String> missing = List.of();
 
   /**
-   * @param tell is told what the status is from now on
+   * @param statusListener is told what the status is from now on
    */
-  FakeRecovery(Consumer<StatusResponse> tell) {
-    this.tell = tell;
+  FakeRecovery(Consumer<StatusResponse> statusListener) {
+    this.statusListener = statusListener;
   }
 
   public synchronized void lose(String... managers) {
     lost.addAll(List.of(managers));
     isRecordLost = lost.size() > 1;
-    tell.accept(status());
+    statusListener.accept(status());
   }
 
   /** The agents of these nodes do not answer, and may know more. */
@@ -76,7 +76,7 @@ public final class FakeRecovery extends RecoveryServiceGrpc.RecoveryServiceImplB
   }
 
   private synchronized <T> void answer(StreamObserver<T> observer, T answer) {
-    tell.accept(status());
+    statusListener.accept(status());
     observer.onNext(answer);
     observer.onCompleted();
   }

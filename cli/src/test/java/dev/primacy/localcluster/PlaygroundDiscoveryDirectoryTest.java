@@ -81,7 +81,7 @@ final class PlaygroundDiscoveryDirectoryTest {
     PlaygroundDiscoveryDirectory markers = markers();
     markers.write(marker(REUSED, "left"));
     List<String> said = new ArrayList<>();
-    Leftovers.clean(markers, new OsUser("ann", List.of()), said::add);
+    PlaygroundCleaner.clean(markers, new OsUser("ann", List.of()), said::add);
     assertThat(left).doesNotExist();
     assertThat(precious).exists();
     assertThat(markers.stale()).isEmpty();
@@ -93,7 +93,7 @@ final class PlaygroundDiscoveryDirectoryTest {
     Path mixed = Files.createDirectories(home.resolve("mixed"));
     Files.createDirectories(mixed.resolve("program"));
     Path precious = Files.writeString(mixed.resolve("precious"), "data");
-    Leftovers.remove(mixed);
+    PlaygroundCleaner.remove(mixed);
     assertThat(precious).exists();
   }
 }

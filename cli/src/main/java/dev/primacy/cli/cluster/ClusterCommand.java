@@ -7,7 +7,7 @@ import dev.primacy.api.v1.DeleteClusterRequest;
 import dev.primacy.api.v1.DeleteClusterResponse;
 import dev.primacy.api.v1.Policy;
 import dev.primacy.cli.command.CommandContext;
-import dev.primacy.cli.command.Consent;
+import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.terminal.Amounts;
 import dev.primacy.core.id.Names;
@@ -113,8 +113,8 @@ public final class ClusterCommand implements Runnable {
       stop
     }
 
-    Create(CommandContext shell) {
-      super(shell);
+    Create(CommandContext context) {
+      super(context);
     }
 
     @Override
@@ -218,14 +218,14 @@ public final class ClusterCommand implements Runnable {
     @Option(names = "--yes", description = "Do not ask for confirmation.")
     private boolean yes;
 
-    Delete(CommandContext shell) {
-      super(shell);
+    Delete(CommandContext context) {
+      super(context);
     }
 
     @Override
     public void run(ManagerClient managers) {
-      Consent.ask(
-          shell,
+      ConfirmationPrompt.ask(
+          context,
           yes,
           "Delete cluster %s? Its data stay, but Primacy cannot manage them again."
               .formatted(name));

@@ -7,7 +7,7 @@ import dev.primacy.api.v1.Fencing;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.cli.command.CommandContext;
-import dev.primacy.cli.command.Consent;
+import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.output.ForcedFailoverText;
@@ -72,8 +72,8 @@ public final class FailoverCommand extends FormattedCommand {
               + " ${DEFAULT-VALUE}.")
   private int wait;
 
-  FailoverCommand(CommandContext shell) {
-    super(shell);
+  FailoverCommand(CommandContext context) {
+    super(context);
   }
 
   @Override
@@ -88,7 +88,7 @@ public final class FailoverCommand extends FormattedCommand {
     String name = cluster.nameFrom(managers);
     FailoverResponse plan = send(managers, name, true);
     if (plan.getFrom().equals(plan.getTo()) && plan.getFindingsCount() == 0) {
-      shell.out().println(plan.getTo() + " is already primary; nothing was done");
+      context.out().println(plan.getTo() + " is already primary; nothing was done");
       return;
     }
     boolean ready = isPossible(plan) && isStated(plan);
@@ -99,7 +99,7 @@ public final class FailoverCommand extends FormattedCommand {
       throw new CommandFailure(Exit.FAILED, refusal(name, plan));
     }
     if (!dryRun) {
-      carryOut(managers, name, plan);
+      execute(managers, name, plan);
     }
   }
 
@@ -149,9 +149,9 @@ public final class FailoverCommand extends FormattedCommand {
     return "nothing was done. If you are sure and accept the risk, type: " + command;
   }
 
-  private void carryOut(ManagerClient managers, String name, FailoverResponse plan) {
-    Consent.ask(
-        shell, yes, "Make %s primary instead of %s?".formatted(plan.getTo(), plan.getFrom()));
+  private void execute(ManagerClient managers, String name, FailoverResponse plan) {
+    ConfirmationPrompt.ask(
+        context, yes, "Make %s primary instead of %s?".formatted(plan.getTo(), plan.getFrom()));
     FailoverResponse response = send(managers, name, false);
     if (response.getOperation() == 0) {
       print(response, () -> ForcedFailoverText.of(name, response));
@@ -159,7 +159,7 @@ public final class FailoverCommand extends FormattedCommand {
           Exit.FAILED,
           "the cluster's state has changed since the check: " + refusal(name, response));
     }
-    shell.say(
+    context.say(
         "operation %d has started: failover %s -> %s"
             .formatted(response.getOperation(), response.getFrom(), response.getTo()));
     OperationRecord ended =

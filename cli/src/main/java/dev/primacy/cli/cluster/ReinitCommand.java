@@ -3,7 +3,7 @@ package dev.primacy.cli.cluster;
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
 import dev.primacy.cli.command.CommandContext;
-import dev.primacy.cli.command.Consent;
+import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.operatorclient.ManagerClient;
 import java.util.List;
@@ -35,8 +35,8 @@ public final class ReinitCommand extends FormattedCommand {
   @Option(names = "--yes", description = "Do not ask for confirmation.")
   private boolean yes;
 
-  ReinitCommand(CommandContext shell) {
-    super(shell);
+  ReinitCommand(CommandContext context) {
+    super(context);
   }
 
   @Override
@@ -46,7 +46,7 @@ public final class ReinitCommand extends FormattedCommand {
             .setCluster(managers.cluster(Optional.ofNullable(cluster)).getCluster())
             .setNode(node)
             .build();
-    Consent.ask(shell, yes, "Replace all data of %s by a copy?".formatted(node));
+    ConfirmationPrompt.ask(context, yes, "Replace all data of %s by a copy?".formatted(node));
     ReinitNodeResponse answer = managers.change(operator -> operator.reinitNode(request));
     print(answer, () -> List.of(sentence(answer)));
   }

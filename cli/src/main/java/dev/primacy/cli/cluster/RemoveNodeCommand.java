@@ -30,8 +30,8 @@ public final class RemoveNodeCommand extends RemoteCommand {
       description = "The cluster's name. Needed only if there are several.")
   private @Nullable String cluster;
 
-  RemoveNodeCommand(CommandContext shell) {
-    super(shell);
+  RemoveNodeCommand(CommandContext context) {
+    super(context);
   }
 
   @Override
@@ -40,9 +40,9 @@ public final class RemoveNodeCommand extends RemoteCommand {
     RemoveNodeRequest request =
         RemoveNodeRequest.newBuilder().setCluster(name).setNode(node).build();
     RemoveNodeResponse answer = managers.change(o -> o.removeNode(request));
-    shell.out().println(node + " was removed from " + name);
+    context.out().println(node + " was removed from " + name);
     if (answer.hasAsyncFallbackMillis()) {
-      shell.say(
+      context.say(
           "if no standby streams for %d s, %s now acknowledges commits without one; three nodes prevent that"
               .formatted(Duration.ofMillis(answer.getAsyncFallbackMillis()).toSeconds(), name));
     }

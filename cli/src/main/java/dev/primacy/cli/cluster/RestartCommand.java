@@ -5,7 +5,7 @@ import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.cli.command.CommandContext;
-import dev.primacy.cli.command.Consent;
+import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.operatorclient.CommandFailure;
@@ -44,8 +44,8 @@ public final class RestartCommand extends RemoteCommand {
       description = "How long to wait for each node. Default: ${DEFAULT-VALUE}.")
   private int wait;
 
-  RestartCommand(CommandContext shell) {
-    super(shell);
+  RestartCommand(CommandContext context) {
+    super(context);
   }
 
   @Override
@@ -63,8 +63,8 @@ public final class RestartCommand extends RemoteCommand {
     ClusterStatus status = managers.leader(o -> o.status(request)).getClusters(0);
     List<NodeStatus> nodes = inOrder(status);
     boolean moves = nodes.getLast().getRole() == Role.ROLE_PRIMARY;
-    Consent.ask(
-        shell,
+    ConfirmationPrompt.ask(
+        context,
         yes,
         "Restart PostgreSQL on %s%s?"
             .formatted(
@@ -72,9 +72,9 @@ public final class RestartCommand extends RemoteCommand {
                 moves ? ", and move the primary to another node" : ""));
     NodeRestart restart = new NodeRestart(managers, name, wait);
     for (NodeStatus next : nodes) {
-      shell.say("restarting PostgreSQL on " + next.getName());
+      context.say("restarting PostgreSQL on " + next.getName());
       restart.of(next.getName());
-      shell.out().println(next.getName() + ": restarted");
+      context.out().println(next.getName() + ": restarted");
     }
   }
 

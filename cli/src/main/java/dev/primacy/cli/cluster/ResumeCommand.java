@@ -22,8 +22,8 @@ public final class ResumeCommand extends FormattedCommand {
 
   @Mixin private final ClusterParameter cluster = new ClusterParameter();
 
-  ResumeCommand(CommandContext shell) {
-    super(shell);
+  ResumeCommand(CommandContext context) {
+    super(context);
   }
 
   @Override

@@ -5,7 +5,7 @@ import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.cli.command.CommandContext;
-import dev.primacy.cli.command.Consent;
+import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.output.OperationProblemText;
@@ -57,8 +57,8 @@ public final class SwitchoverCommand extends FormattedCommand {
               + " ${DEFAULT-VALUE}.")
   private int wait;
 
-  SwitchoverCommand(CommandContext shell) {
-    super(shell);
+  SwitchoverCommand(CommandContext context) {
+    super(context);
   }
 
   @Override
@@ -66,7 +66,7 @@ public final class SwitchoverCommand extends FormattedCommand {
     String name = cluster.nameFrom(managers);
     SwitchoverResponse plan = new SwitchoverRequests(managers, name, "", to).dryRun();
     if (plan.getFrom().equals(plan.getTo())) {
-      shell.out().println(plan.getTo() + " is already primary; nothing was done");
+      context.out().println(plan.getTo() + " is already primary; nothing was done");
       return;
     }
     boolean clear = plan.getFindingsList().stream().allMatch(SwitchoverFinding::getPassed);
@@ -75,14 +75,14 @@ public final class SwitchoverCommand extends FormattedCommand {
       if (!clear) {
         throw refusal(plan);
       }
-      shell.say(
+      context.say(
           "a switchover would move the primary from %s to %s; nothing was changed"
               .formatted(plan.getFrom(), plan.getTo()));
       return;
     }
-    plan.getWarningsList().forEach(w -> shell.say("warning: " + w.getFound()));
-    Consent.ask(
-        shell,
+    plan.getWarningsList().forEach(w -> context.say("warning: " + w.getFound()));
+    ConfirmationPrompt.ask(
+        context,
         yes,
         "Move the primary from %s to %s? Writes pause for %s, and open transactions are"
                 .formatted(
@@ -92,7 +92,7 @@ public final class SwitchoverCommand extends FormattedCommand {
             + " cancelled.");
     int seconds = Math.min(wait, SECONDS_FOR_OBSTACLES);
     SwitchoverRequests.obstacles(plan)
-        .forEach(f -> shell.say("waiting for up to %d s: %s".formatted(seconds, f.getFound())));
+        .forEach(f -> context.say("waiting for up to %d s: %s".formatted(seconds, f.getFound())));
     report(
         managers,
         name,
@@ -115,7 +115,7 @@ public final class SwitchoverCommand extends FormattedCommand {
       print(response, () -> findings(response));
       throw refusal(response);
     }
-    shell.say(
+    context.say(
         "operation %d has started: switchover %s -> %s"
             .formatted(response.getOperation(), response.getFrom(), response.getTo()));
     OperationRecord ended =

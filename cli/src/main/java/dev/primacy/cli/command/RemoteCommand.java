@@ -8,12 +8,12 @@ import picocli.CommandLine.Mixin;
 @Command(mixinStandardHelpOptions = true)
 public abstract class RemoteCommand implements Runnable {
 
-  public final CommandContext shell;
+  public final CommandContext context;
   @Mixin public final RemoteOptions remote;
 
-  public RemoteCommand(CommandContext shell) {
-    this.shell = shell;
-    this.remote = new RemoteOptions(shell);
+  public RemoteCommand(CommandContext context) {
+    this.context = context;
+    this.remote = new RemoteOptions(context);
   }
 
   /** Throws a {@code CommandFailure} if the arguments are wrong, before any manager is needed. */

@@ -67,7 +67,7 @@ final class AgentSection {
 
   /** A clone replaces the whole data directory, but the agent's promises must survive that. */
   private void checkApart(Path stateDir, Path dataDir) {
-    if (!stateDir.equals(SettingType.PATH.standIn()) && stateDir.startsWith(dataDir)) {
+    if (!stateDir.equals(SettingType.PATH.placeholder()) && stateDir.startsWith(dataDir)) {
       findings.add(
           section.place("state_dir"),
           section.key("state_dir"),

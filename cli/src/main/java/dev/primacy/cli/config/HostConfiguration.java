@@ -66,7 +66,9 @@ public final class HostConfiguration {
         .flatMap(text -> Yaml.file(file.toString(), text, findings))
         .map(root ->
             HostSections.read(
-                root, role, new Section.Reading(findings, new EnvironmentOverrides(environment))));
+                root,
+                role,
+                new Section.ParseContext(findings, new EnvironmentOverrides(environment))));
   }
 
   private static Optional<String> text(Path file, ConfigurationProblems findings) {

@@ -26,7 +26,7 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
    * @param role who reads the file: a manager, an agent or an operator. Files that only another one
    *     may open are not checked
    */
-  static HostSections read(SourceValue root, CertificateRole role, Section.Reading reading) {
+  static HostSections read(SourceValue root, CertificateRole role, Section.ParseContext reading) {
     Section top = Section.of(root, reading);
     ConfigurationProblems findings = reading.findings();
     Network network = new Network(top, role, findings);

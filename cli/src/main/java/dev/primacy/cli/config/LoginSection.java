@@ -22,7 +22,7 @@ final class LoginSection {
       ConfigurationProblems findings) {
     Section section = parent.requiredSection(name);
     Path file = section.required("password_file", SettingType.PATH);
-    if (isUsed && !file.equals(SettingType.PATH.standIn())) {
+    if (isUsed && !file.equals(SettingType.PATH.placeholder())) {
       SecretFile.problem(file)
           .ifPresent(trouble ->
               findings.add(

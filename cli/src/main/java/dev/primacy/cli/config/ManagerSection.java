@@ -71,7 +71,7 @@ final class ManagerSection {
           "list 3, 5 or 1: one more manager than an odd number does not survive more failures");
     }
     checkDistinct(peers, place, key, findings);
-    if (id.name().equals(SettingType.NAME.standIn())) {
+    if (id.name().equals(SettingType.NAME.placeholder())) {
       return false; // the missing or invalid id has already been reported
     }
     if (peers.stream().noneMatch(peer -> peer.id().equals(id))) {
@@ -91,12 +91,12 @@ final class ManagerSection {
     for (Peer peer : peers) {
       for (Address address : List.of(peer.api(), peer.raft(), peer.http())) {
         if (seen.put(address.toString(), peer.id()) != null
-            && !address.equals(SettingType.ADDRESS.standIn())) {
+            && !address.equals(SettingType.ADDRESS.placeholder())) {
           findings.add(place, key, address + " is listed twice", "give each its own port");
         }
       }
       if (seen.put(peer.id().name(), peer.id()) != null
-          && !peer.id().name().equals(SettingType.NAME.standIn())) {
+          && !peer.id().name().equals(SettingType.NAME.placeholder())) {
         findings.add(place, key, peer.id() + " is listed twice", "give each manager its own id");
       }
     }

@@ -68,7 +68,7 @@ final class PostgresSection {
             LocalServerSettings.Initdb.DEFAULT,
             LocalServerSettings.Times.DEFAULT);
     // Only check-config looks. An agent must start all the same, because its server may be running.
-    if (role == CertificateRole.OPERATOR && !dataDir.equals(SettingType.PATH.standIn())) {
+    if (role == CertificateRole.OPERATOR && !dataDir.equals(SettingType.PATH.placeholder())) {
       for (String line : ConfigurationFiles.otherDataDirectories(config)) {
         findings.add(
             section.place("data_dir"), section.key("data_dir"), line, "or correct data_dir");
@@ -81,7 +81,7 @@ final class PostgresSection {
   private Path binDir() {
     Path binDir = section.required("bin_dir", SettingType.PATH);
     if (role != CertificateRole.MANAGER
-        && !binDir.equals(SettingType.PATH.standIn())
+        && !binDir.equals(SettingType.PATH.placeholder())
         && !binDir.resolve("postgres").toFile().canExecute()) {
       findings.add(
           section.place("bin_dir"),

@@ -22,21 +22,21 @@ final class Section {
 
   private final String path;
   private final ConfigurationProblem.Place place;
-  private final Reading reading;
+  private final ParseContext reading;
   private final SortedMap<String, SourceValue> given = new TreeMap<>();
   private final SortedMap<String, ConfigurationProblem.Place> places = new TreeMap<>();
   private final TreeSet<String> asked = new TreeSet<>();
 
   /** The objects that all sections of one file share. */
-  record Reading(ConfigurationProblems findings, EnvironmentOverrides environment) {}
+  record ParseContext(ConfigurationProblems findings, EnvironmentOverrides environment) {}
 
-  Section(String path, ConfigurationProblem.Place place, Reading reading) {
+  Section(String path, ConfigurationProblem.Place place, ParseContext reading) {
     this.path = path;
     this.place = place;
     this.reading = reading;
   }
 
-  static Section of(SourceValue written, Reading reading) {
+  static Section of(SourceValue written, ParseContext reading) {
     SourceValue setting = Yaml.structured(written);
     Section section = new Section(setting.key(), setting.place(), reading);
     if (setting.node() instanceof MappingNode mapping) {
@@ -82,7 +82,7 @@ final class Section {
   <T> T required(String name, SettingType<T> kind) {
     return setting(name)
         .map(setting -> read(setting, kind))
-        .orElseGet(() -> missing(name, kind.fix(), kind.standIn()));
+        .orElseGet(() -> missing(name, kind.fix(), kind.placeholder()));
   }
 
   <T> T optional(String name, SettingType<T> kind, T otherwise) {
@@ -132,9 +132,9 @@ final class Section {
     reading.findings.add(places.getOrDefault(name, place), key(name), "unknown key", fix);
   }
 
-  private <T> T missing(String name, String fix, T standIn) {
+  private <T> T missing(String name, String fix, T placeholder) {
     reading.findings.add(place, key(name), "is missing", fix);
-    return standIn;
+    return placeholder;
   }
 
   private Optional<SourceValue> setting(String name) {
@@ -150,13 +150,13 @@ final class Section {
   private <T> T read(SourceValue setting, SettingType<T> kind) {
     if (!(setting.node() instanceof ScalarNode scalar)) {
       reading.findings.add(setting, "is not a single value", kind.fix());
-      return kind.standIn();
+      return kind.placeholder();
     }
-    Optional<T> value = kind.reading().apply(scalar.getValue());
+    Optional<T> value = kind.parser().apply(scalar.getValue());
     if (value.isEmpty()) {
       reading.findings.add(setting, "'%s' is not valid".formatted(scalar.getValue()), kind.fix());
     }
-    return value.orElse(kind.standIn());
+    return value.orElse(kind.placeholder());
   }
 
   private List<SourceValue> items(String name) {

@@ -17,10 +17,10 @@ import java.util.stream.Collectors;
  * is invalid.
  *
  * @param fix describes a valid value, for the message
- * @param standIn replaces an invalid value, so that reading can continue. It is never used, because
- *     one problem rejects the whole file
+ * @param placeholder replaces an invalid value, so that reading can continue. It is never used,
+ *     because one problem rejects the whole file
  */
-record SettingType<T>(String fix, T standIn, Function<String, Optional<T>> reading) {
+record SettingType<T>(String fix, T placeholder, Function<String, Optional<T>> parser) {
 
   static final SettingType<String> TEXT =
       new SettingType<>(
@@ -65,11 +65,11 @@ record SettingType<T>(String fix, T standIn, Function<String, Optional<T>> readi
         text -> Optional.of(text).filter(Arrays.asList(words)::contains));
   }
 
-  private static <E extends Enum<E>> SettingType<E> word(E standIn, E[] constants) {
+  private static <E extends Enum<E>> SettingType<E> word(E placeholder, E[] constants) {
     List<E> all = List.of(constants);
     return new SettingType<>(
         "write " + all.stream().map(SettingType::lower).collect(Collectors.joining(", ")),
-        standIn,
+        placeholder,
         text -> all.stream().filter(constant -> lower(constant).equals(text)).findFirst());
   }
 

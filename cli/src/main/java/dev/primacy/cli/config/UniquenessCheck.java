@@ -43,19 +43,19 @@ final class UniquenessCheck {
   }
 
   private void takeNode(AgentSettings agent, String owner) {
-    if (!agent.node().name().equals(SettingType.NAME.standIn())) {
+    if (!agent.node().name().equals(SettingType.NAME.placeholder())) {
       take(agent.cluster() + "/" + agent.node(), owner);
     }
   }
 
   private void take(Path directory, String owner) {
-    if (!directory.equals(SettingType.PATH.standIn())) {
+    if (!directory.equals(SettingType.PATH.placeholder())) {
       take(directory.toString(), owner);
     }
   }
 
   private void take(Address address, String owner) {
-    if (!address.equals(SettingType.ADDRESS.standIn())) {
+    if (!address.equals(SettingType.ADDRESS.placeholder())) {
       take(address.toString(), owner);
     }
   }

@@ -29,16 +29,17 @@ public final class AgentCommand implements Runnable {
 
   @Mixin private final ConfigOption config = new ConfigOption();
 
-  private final CommandContext shell;
+  private final CommandContext context;
 
-  AgentCommand(CommandContext shell) {
-    this.shell = shell;
+  AgentCommand(CommandContext context) {
+    this.context = context;
   }
 
   @Override
   public void run() {
     List<AgentSettings> all =
-        DaemonCommand.settings(HostConfiguration.agents(config.file(), shell.environment()), shell);
+        DaemonCommand.settings(
+            HostConfiguration.agents(config.file(), context.environment()), context);
     DaemonCommand.run(() -> run(all));
   }
 
@@ -60,7 +61,7 @@ public final class AgentCommand implements Runnable {
 
   /** Reads the file again. With any mistake in it, nothing changes. */
   private void reload(List<RunningAgent> agents) {
-    switch (HostConfiguration.agents(config.file(), shell.environment())) {
+    switch (HostConfiguration.agents(config.file(), context.environment())) {
       case HostConfiguration.Result.Good<List<AgentSettings>>(List<AgentSettings> all) ->
           agents.forEach(agent -> agent.reconfigure(all));
       case HostConfiguration.Result.Bad<List<AgentSettings>>(

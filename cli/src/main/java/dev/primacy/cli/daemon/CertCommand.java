@@ -53,10 +53,10 @@ public final class CertCommand implements Runnable {
 
     @Mixin private DirectoryOption where = new DirectoryOption();
 
-    private final CommandContext shell;
+    private final CommandContext context;
 
-    CreateCa(CommandContext shell) {
-      this.shell = shell;
+    CreateCa(CommandContext context) {
+      this.context = context;
     }
 
     @Override
@@ -66,7 +66,7 @@ public final class CertCommand implements Runnable {
       } catch (IOException e) {
         throw new CommandFailure(Exit.FAILED, String.valueOf(e.getMessage()));
       }
-      shell
+      context
           .out()
           .printf(
               "created a CA in %s%n"
@@ -116,10 +116,10 @@ public final class CertCommand implements Runnable {
         description = "How long the certificate is valid. Default: ${DEFAULT-VALUE}.")
     private int days;
 
-    private final CommandContext shell;
+    private final CommandContext context;
 
-    Issue(CommandContext shell) {
-      this.shell = shell;
+    Issue(CommandContext context) {
+      this.context = context;
     }
 
     @Override
@@ -130,7 +130,7 @@ public final class CertCommand implements Runnable {
       }
       try {
         Path file = PrivateCa.open(where.directory).issue(holder, hosts, days);
-        shell
+        context
             .out()
             .printf(
                 "issued %s%nCopy it and %s to %s.%n", file, TlsFiles.ROOTS, destination(holder));

@@ -21,22 +21,22 @@ public final class CheckConfigCommand implements Runnable {
 
   @Mixin private final ConfigOption config = new ConfigOption();
 
-  private final CommandContext shell;
+  private final CommandContext context;
 
-  CheckConfigCommand(CommandContext shell) {
-    this.shell = shell;
+  CheckConfigCommand(CommandContext context) {
+    this.context = context;
   }
 
   @Override
   public void run() {
     List<ConfigurationProblem> problems =
-        HostConfiguration.problems(config.file(), shell.environment());
+        HostConfiguration.problems(config.file(), context.environment());
     if (!problems.isEmpty()) {
-      problems.forEach(problem -> shell.err().println(problem));
+      problems.forEach(problem -> context.err().println(problem));
       throw new CommandFailure(
           Exit.CONFIGURATION, "correct the file (see above) before a manager or an agent reads it");
     }
-    shell
+    context
         .out()
         .println(
             config.file() + " has no mistake; certificates and password files were not checked");

@@ -26,17 +26,17 @@ public final class ManagerCommand implements Runnable {
 
   @Mixin private final ConfigOption config = new ConfigOption();
 
-  private final CommandContext shell;
+  private final CommandContext context;
 
-  ManagerCommand(CommandContext shell) {
-    this.shell = shell;
+  ManagerCommand(CommandContext context) {
+    this.context = context;
   }
 
   @Override
   public void run() {
     ManagerSettings settings =
         DaemonCommand.settings(
-            HostConfiguration.manager(config.file(), shell.environment()), shell);
+            HostConfiguration.manager(config.file(), context.environment()), context);
     DaemonCommand.run(() -> run(settings));
   }
 

@@ -54,9 +54,9 @@ public final class PoolerCommand implements Runnable {
 
     private final String program;
 
-    ForAny(CommandContext shell, String program) {
+    ForAny(CommandContext context, String program) {
       this.program = program;
-      this.remote = new RemoteOptions(shell);
+      this.remote = new RemoteOptions(context);
     }
 
     abstract Pooler open(Path socket) throws IOException;
@@ -107,8 +107,8 @@ public final class PoolerCommand implements Runnable {
         description = "How long clients wait for a new primary at most. Default: ${DEFAULT-VALUE}.")
     private int hold;
 
-    ForPgBouncer(CommandContext shell) {
-      super(shell, "PgBouncer");
+    ForPgBouncer(CommandContext context) {
+      super(context, "PgBouncer");
     }
 
     @Override
@@ -137,8 +137,8 @@ public final class PoolerCommand implements Runnable {
         description = "The section (backend or listen) that leads to the primary.")
     private String backend = "";
 
-    ForHaProxy(CommandContext shell) {
-      super(shell, "HAProxy");
+    ForHaProxy(CommandContext context) {
+      super(context, "HAProxy");
     }
 
     @Override

@@ -21,7 +21,7 @@ final class SystemdNotifier {
   private final Consumer<String> systemd;
   private final LongSupplier nanoTime;
   // Guarded by this.
-  private final BitSet turned = new BitSet();
+  private final BitSet iterated = new BitSet();
   private boolean ready;
   private long last;
 
@@ -49,18 +49,18 @@ final class SystemdNotifier {
 
   /** Returns what a loop has to call after each turn. */
   Runnable loop(int number) {
-    return () -> turned(number);
+    return () -> recordIteration(number);
   }
 
-  private synchronized void turned(int loop) {
-    turned.set(loop);
+  private synchronized void recordIteration(int loop) {
+    iterated.set(loop);
     long now = nanoTime.getAsLong();
-    if (turned.cardinality() < loops || (ready && now - last < INTERVAL_NANOS)) {
+    if (iterated.cardinality() < loops || (ready && now - last < INTERVAL_NANOS)) {
       return;
     }
     systemd.accept(ready ? "WATCHDOG=1" : "READY=1");
     ready = true;
     last = now;
-    turned.clear();
+    iterated.clear();
   }
 }

@@ -38,10 +38,10 @@ public final class VirtualIpCommand implements Runnable {
       description = "The cluster, if this host has nodes of several.")
   private String cluster = "";
 
-  private final CommandContext shell;
+  private final CommandContext context;
 
-  VirtualIpCommand(CommandContext shell) {
-    this.shell = shell;
+  VirtualIpCommand(CommandContext context) {
+    this.context = context;
   }
 
   @Override
@@ -67,7 +67,8 @@ public final class VirtualIpCommand implements Runnable {
 
   private AgentSettings node() {
     List<AgentSettings> all =
-        DaemonCommand.settings(HostConfiguration.agents(config.file(), shell.environment()), shell);
+        DaemonCommand.settings(
+            HostConfiguration.agents(config.file(), context.environment()), context);
     List<AgentSettings> named =
         all.stream()
             .filter(node -> cluster.isEmpty() || node.cluster().name().equals(cluster))

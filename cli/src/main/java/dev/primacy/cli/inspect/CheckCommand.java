@@ -60,12 +60,12 @@ public final class CheckCommand implements Callable<Integer> {
           "Check again each second until there is no problem, for at most so long. Print only the last result.")
   private int waitSeconds;
 
-  private final CommandContext shell;
+  private final CommandContext context;
   private boolean hasSaidWhy;
 
-  CheckCommand(CommandContext shell) {
-    this.shell = shell;
-    this.remote = new RemoteOptions(shell);
+  CheckCommand(CommandContext context) {
+    this.context = context;
+    this.remote = new RemoteOptions(context);
   }
 
   @Override
@@ -79,9 +79,9 @@ public final class CheckCommand implements Callable<Integer> {
             : new Poller(Duration.ofSeconds(waitSeconds), PAUSE)
                 .until(this::passedCheck)
                 .orElseGet(this::check);
-    text.lines(remote.style(), quiet).forEach(shell.out()::println);
+    text.lines(remote.style(), quiet).forEach(context.out()::println);
     if (text.hasProblems() && !quiet) {
-      shell.say("problems were found; for the state of each node: primacy status");
+      context.say("problems were found; for the state of each node: primacy status");
     }
     return text.hasProblems() ? Exit.FAILED.code() : Exit.DONE.code();
   }
@@ -104,7 +104,7 @@ public final class CheckCommand implements Callable<Integer> {
   /** Only once, because the figures in a problem change with each check. */
   private void sayWhy(String problem) {
     if (!hasSaidWhy && !quiet) {
-      shell.say("waiting up to %d s: %s".formatted(waitSeconds, problem));
+      context.say("waiting up to %d s: %s".formatted(waitSeconds, problem));
     }
     hasSaidWhy = true;
   }

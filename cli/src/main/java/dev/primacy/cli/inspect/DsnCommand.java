@@ -41,8 +41,8 @@ public final class DsnCommand extends RemoteCommand {
   @Option(names = "--database", paramLabel = "NAME", description = "The database to connect to.")
   private String database = "";
 
-  DsnCommand(CommandContext shell) {
-    super(shell);
+  DsnCommand(CommandContext context) {
+    super(context);
   }
 
   @Override
@@ -56,7 +56,7 @@ public final class DsnCommand extends RemoteCommand {
     }
     ConnectionString dsn = ConnectionString.of(topology);
     ConnectionString login = remote.playground().map(marker -> loggedIn(dsn, marker)).orElse(dsn);
-    shell
+    context
         .out()
         .println(
             text(database.isEmpty() ? login : login.as(login.user(), database, login.password())));
@@ -64,16 +64,16 @@ public final class DsnCommand extends RemoteCommand {
 
   private String text(ConnectionString dsn) {
     if (driver == Driver.NODE) {
-      shell.say(
+      context.say(
           "node-postgres takes several hosts only with pg-native; without it, connect through a pooler");
     }
     if (driver == Driver.JDBC) {
-      shell.say(
+      context.say(
           "an open JDBC connection waits long for a silent host: add &socketTimeout=SECONDS, longer"
               + " than your longest query, or use PrimacyDataSource");
     }
     if (driver == Driver.GO) {
-      shell.say("pgx waits long for a silent host: give each query a context with a deadline");
+      context.say("pgx waits long for a silent host: give each query a context with a deadline");
     }
     return switch (driver) {
       case LIBPQ, NODE -> dsn.toString();
@@ -87,7 +87,7 @@ public final class DsnCommand extends RemoteCommand {
   private ConnectionString loggedIn(ConnectionString dsn, PlaygroundDiscoveryFile marker) {
     Optional<String> password = marker.password();
     if (password.isEmpty()) {
-      shell.say(
+      context.say(
           "the connection string has no password, because this user may not read %s"
               .formatted(marker.passwordFile()));
     }

@@ -38,8 +38,8 @@ public final class ExplainCommand extends FormattedCommand {
       description = "The cluster's name. Needed only if there are several.")
   private @Nullable String cluster;
 
-  ExplainCommand(CommandContext shell) {
-    super(shell);
+  ExplainCommand(CommandContext context) {
+    super(context);
   }
 
   @Override

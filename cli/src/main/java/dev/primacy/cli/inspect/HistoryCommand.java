@@ -19,8 +19,8 @@ public final class HistoryCommand extends FormattedCommand {
 
   @Mixin private final ClusterParameter cluster = new ClusterParameter();
 
-  HistoryCommand(CommandContext shell) {
-    super(shell);
+  HistoryCommand(CommandContext context) {
+    super(context);
   }
 
   @Override

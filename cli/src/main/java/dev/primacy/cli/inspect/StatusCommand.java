@@ -22,8 +22,8 @@ public final class StatusCommand extends FormattedCommand {
       description = "The cluster's name. Default: all clusters.")
   private @Nullable String cluster;
 
-  StatusCommand(CommandContext shell) {
-    super(shell);
+  StatusCommand(CommandContext context) {
+    super(context);
   }
 
   @Override

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
         "Shows the primary, its epoch and the nodes for reads, as applications receive them.")
 public final class TopologyCommand extends FormattedCommand {
 
-  private static final Duration LOOK = Duration.ofMillis(500);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
   @Parameters(
       arity = "0..1",
@@ -34,8 +34,8 @@ public final class TopologyCommand extends FormattedCommand {
   @Option(names = "--watch", description = "Keep running, and print each change.")
   private boolean watch;
 
-  TopologyCommand(CommandContext shell) {
-    super(shell);
+  TopologyCommand(CommandContext context) {
+    super(context);
   }
 
   @Override
@@ -65,8 +65,8 @@ public final class TopologyCommand extends FormattedCommand {
   private void print(dev.primacy.api.v1.Topology topology) {
     String text =
         format.event(topology, () -> List.of(TopologyText.line(topology, remote.style())));
-    shell.out().println(text);
-    shell.out().flush();
+    context.out().println(text);
+    context.out().flush();
   }
 
   /**
@@ -74,18 +74,18 @@ public final class TopologyCommand extends FormattedCommand {
    */
   private void followUntilNobodyReads(TopologyClient client) {
     Optional<String> before = Optional.empty();
-    while (!shell.out().checkError()) {
+    while (!context.out().checkError()) {
       Optional<String> manager = client.manager();
       if (before.isPresent() && manager.isEmpty()) {
-        shell.say(
+        context.say(
             "no manager answers, so the topology above may be out of date: "
                 + client.trouble().orElse("the stream ended"));
       } else if (before.isEmpty() && manager.isPresent()) {
-        shell.say("receiving the topology from manager " + manager.get());
+        context.say("receiving the topology from manager " + manager.get());
       }
       before = manager;
       try {
-        Thread.sleep(LOOK);
+        Thread.sleep(POLL_INTERVAL);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         return;

@@ -79,8 +79,8 @@ final class ManagerChangeCommands {
         description = "The new manager's gRPC address (`api` in its configuration).")
     private String address = "";
 
-    Add(CommandContext shell) {
-      super(shell);
+    Add(CommandContext context) {
+      super(context);
     }
 
     @Override
@@ -89,13 +89,13 @@ final class ManagerChangeCommands {
       // This request may be repeated, so a lost answer does not matter.
       AddManagerResponse begun = managers.recovery(r -> r.addManager(request));
       if (begun.getTakesPart()) {
-        shell
+        context
             .out()
             .println(begun.getManager() + " already takes part in the group; nothing was done");
         return;
       }
       wait.awaitMember(managers, begun.getManager(), begun.getAddress());
-      shell.out().println(begun.getManager() + " takes part in the group");
+      context.out().println(begun.getManager() + " takes part in the group");
     }
   }
 
@@ -112,8 +112,8 @@ final class ManagerChangeCommands {
     @Parameters(paramLabel = "MANAGER", description = "The manager's name, such as m2.")
     private String manager = "";
 
-    Remove(CommandContext shell) {
-      super(shell);
+    Remove(CommandContext context) {
+      super(context);
     }
 
     @Override
@@ -121,7 +121,7 @@ final class ManagerChangeCommands {
       RemoveManagerRequest request = RemoveManagerRequest.newBuilder().setManager(manager).build();
       // Repeating this request does no harm either.
       RemoveManagerResponse done = managers.recovery(r -> r.removeManager(request));
-      shell
+      context
           .out()
           .println(
               (done.getRemoved()
@@ -154,8 +154,8 @@ final class ManagerChangeCommands {
         description = "The manager's new gRPC address, if it has moved.")
     private @Nullable String address;
 
-    Replace(CommandContext shell) {
-      super(shell);
+    Replace(CommandContext context) {
+      super(context);
     }
 
     @Override
@@ -168,11 +168,11 @@ final class ManagerChangeCommands {
       // This request may be repeated, so a lost answer does not matter.
       ReplaceManagerResponse begun = managers.recovery(r -> r.replaceManager(request));
       if (begun.getTakesPart()) {
-        shell.out().println(manager + " already takes part in the group; nothing was done");
+        context.out().println(manager + " already takes part in the group; nothing was done");
         return;
       }
       wait.awaitMember(managers, manager, begun.getAddress());
-      shell.out().println(manager + " takes part in the group again, as a new member");
+      context.out().println(manager + " takes part in the group again, as a new member");
     }
   }
 }

@@ -24,8 +24,8 @@ import picocli.CommandLine.Command;
     })
 public final class ManagersCommand extends FormattedCommand {
 
-  ManagersCommand(CommandContext shell) {
-    super(shell);
+  ManagersCommand(CommandContext context) {
+    super(context);
   }
 
   @Override

@@ -8,7 +8,7 @@ import dev.primacy.api.v1.RecoverClusterResponse;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandContext;
-import dev.primacy.cli.command.Consent;
+import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.cli.output.ManagersText;
@@ -77,19 +77,19 @@ final class RecoverManagersCommand extends RemoteCommand {
   @Option(names = "--yes", description = "Do not ask for confirmation. This gives up no node.")
   private boolean yes;
 
-  RecoverManagersCommand(CommandContext shell) {
-    super(shell);
+  RecoverManagersCommand(CommandContext context) {
+    super(context);
   }
 
   @Override
   public void run(ManagerClient managers) {
     Optional<LeaveGroupResponse> old = lostGroup(managers);
-    if (old.isPresent() && !foundGroup(managers, old.get())) {
+    if (old.isPresent() && !bootstrapGroup(managers, old.get())) {
       return;
     }
     List<String> lost = lost(managers);
     if (lost.isEmpty()) {
-      shell
+      context
           .out()
           .println(
               "nothing to recover: the managers have the records of all clusters whose agents"
@@ -116,9 +116,9 @@ final class RecoverManagersCommand extends RemoteCommand {
   private Optional<LeaveGroupResponse> lostGroup(ManagerClient managers) {
     boolean isSettled =
         new Poller(SETTLING)
-            .until(() -> Optional.of(true).filter(_ -> isLed(managers) || isLost(managers)))
+            .until(() -> Optional.of(true).filter(_ -> hasLeader(managers) || isLost(managers)))
             .isPresent();
-    return isSettled && isLed(managers)
+    return isSettled && hasLeader(managers)
         ? Optional.empty()
         : Optional.of(managers.recoveryDryRun(r -> r.leaveGroup(leave(true))));
   }
@@ -133,8 +133,8 @@ final class RecoverManagersCommand extends RemoteCommand {
   }
 
   /** Returns whether there is a new group; false after a dry run. */
-  private boolean foundGroup(ManagerClient managers, LeaveGroupResponse old) {
-    shell
+  private boolean bootstrapGroup(ManagerClient managers, LeaveGroupResponse old) {
+    context
         .out()
         .println(
             old.getMembersCount() == 0
@@ -146,28 +146,28 @@ final class RecoverManagersCommand extends RemoteCommand {
                         String.join(" and ", old.getMembersList()),
                         "set-aside/ of its manager.data_dir"));
     if (dryRun) {
-      shell
+      context
           .out()
           .println(
               "The new group will then take over the clusters from the records that their agents"
                   + " keep.");
       return false;
     }
-    Consent.ask(shell, yes, "Form a new group of managers?");
+    ConfirmationPrompt.ask(context, yes, "Form a new group of managers?");
     var _ = managers.recovery(r -> r.leaveGroup(leave(false)));
     if (new Poller(NEW_GROUP)
-        .until(() -> Optional.of(true).filter(_ -> isLed(managers)))
+        .until(() -> Optional.of(true).filter(_ -> hasLeader(managers)))
         .isEmpty()) {
       throw new CommandFailure(
           Exit.STILL_RUNNING,
           "the managers have no leader yet; to see which one is missing: primacy managers");
     }
-    shell.out().println("the new group has a leader");
+    context.out().println("the new group has a leader");
     return true;
   }
 
   /** Whether the managers have a leader. While all of them restart, none of them answers. */
-  private static boolean isLed(ManagerClient managers) {
+  private static boolean hasLeader(ManagerClient managers) {
     try {
       return !ManagersText.lacksLeader(status(managers));
     } catch (CommandFailure e) {
@@ -196,14 +196,14 @@ final class RecoverManagersCommand extends RemoteCommand {
     List<String> left = new ArrayList<>();
     for (String name : lost) {
       RecoverClusterResponse plan = plan(managers, name);
-      RecoveryText.of(plan, ZoneId.systemDefault()).forEach(shell.out()::println);
+      RecoveryText.of(plan, ZoneId.systemDefault()).forEach(context.out()::println);
       boolean possible = RecoveryText.isCertain(plan) || gone.containsAll(plan.getMissingList());
       if (!possible) {
         left.add(
             "primacy managers recover %s --gone %s"
                 .formatted(name, String.join(",", plan.getMissingList())));
       } else if (!dryRun) {
-        carryOut(managers, name);
+        execute(managers, name);
       }
     }
     if (!left.isEmpty()) {
@@ -223,16 +223,16 @@ final class RecoverManagersCommand extends RemoteCommand {
         .orElseGet(() -> send(managers, name, true));
   }
 
-  private void carryOut(ManagerClient managers, String name) {
-    Consent.ask(shell, yes, "Take over cluster %s?".formatted(name));
+  private void execute(ManagerClient managers, String name) {
+    ConfirmationPrompt.ask(context, yes, "Take over cluster %s?".formatted(name));
     RecoverClusterResponse done = send(managers, name, false);
     if (!done.getRecovered()) {
-      RecoveryText.of(done, ZoneId.systemDefault()).forEach(shell.out()::println);
+      RecoveryText.of(done, ZoneId.systemDefault()).forEach(context.out()::println);
       throw new CommandFailure(
           Exit.FAILED,
           name + " was not taken over, because its state has just changed; repeat this command");
     }
-    shell
+    context
         .out()
         .println(
             "%s: the managers have taken it over, and failovers are possible again"

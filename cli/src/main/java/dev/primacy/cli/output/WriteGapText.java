@@ -41,7 +41,7 @@ public final class WriteGapText {
         || (gap.getUnknown()
             && slowest(cluster)
                 .map(node -> node.getDetails().getReplayPace())
-                .filter(p -> p.getPaused() || standsStill(p))
+                .filter(p -> p.getPaused() || isStalled(p))
                 .isPresent());
   }
 
@@ -91,7 +91,7 @@ public final class WriteGapText {
           "%s, and recovery_min_apply_delay keeps it from following a new primary for %s"
               .formatted(has, Amounts.millis(pace.getDelayMillis())));
     }
-    if (standsStill(pace)) {
+    if (isStalled(pace)) {
       return Optional.of(has + ", and replay stands still; check its disk and its PostgreSQL log");
     }
     if (pace.hasBytesPerSecond()) {
@@ -106,7 +106,7 @@ public final class WriteGapText {
         .filter(_ -> node.getReplayBacklogBytes() > NOTABLE_BYTES);
   }
 
-  private static boolean standsStill(ReplayPace pace) {
+  private static boolean isStalled(ReplayPace pace) {
     return pace.hasBytesPerSecond() && pace.getBytesPerSecond() == 0;
   }
 

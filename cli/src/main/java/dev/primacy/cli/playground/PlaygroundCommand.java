@@ -9,11 +9,11 @@ import dev.primacy.cli.output.PlaygroundView;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.Leftovers;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.localcluster.Playground;
+import dev.primacy.localcluster.PlaygroundCleaner;
 import dev.primacy.localcluster.PlaygroundDiscoveryDirectory;
 import dev.primacy.localcluster.StartupCacheTraining;
 import dev.primacy.localcluster.WriterHistory;
@@ -63,12 +63,12 @@ public final class PlaygroundCommand implements Runnable {
   @Option(names = "--keep", description = "Keep the data and the logs at the end.")
   private boolean keep;
 
-  private final CommandContext shell;
+  private final CommandContext context;
   private final TerminalCapabilities style;
 
-  PlaygroundCommand(CommandContext shell) {
-    this.shell = shell;
-    this.style = new TerminalCapabilities(shell.hasColours(), shell.hasUnicode());
+  PlaygroundCommand(CommandContext context) {
+    this.context = context;
+    this.style = new TerminalCapabilities(context.hasColours(), context.hasUnicode());
   }
 
   @Override
@@ -78,8 +78,8 @@ public final class PlaygroundCommand implements Runnable {
     }
     Path programs = where.programs(this::print);
     OsUser user = OsUser.forCaller();
-    PlaygroundDiscoveryDirectory markers = PlaygroundDiscoveryDirectory.of(shell.environment());
-    Leftovers.clean(markers, user, this::print);
+    PlaygroundDiscoveryDirectory markers = PlaygroundDiscoveryDirectory.of(context.environment());
+    PlaygroundCleaner.clean(markers, user, this::print);
     Playground playground = new Playground(markers, keep);
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> stop(playground)));
     try {
@@ -126,15 +126,15 @@ public final class PlaygroundCommand implements Runnable {
   }
 
   private void watch(Playground playground, LocalCluster cluster, WriterHistory writer) {
-    if (shell.isTerminal()) {
-      shell.out().print(ALTERNATE_SCREEN);
+    if (context.isTerminal()) {
+      context.out().print(ALTERNATE_SCREEN);
     }
     EpochAnnouncer epochs = new EpochAnnouncer();
     List<String> delays = List.of();
     while (!playground.isStopping()) {
       List<WriterHistory.Failover> fresh = writer.fresh();
       List<String> restarted = playground.restartEnded(cluster);
-      if (shell.isTerminal()) {
+      if (context.isTerminal()) {
         currentView(cluster, writer).ifPresent(currentView -> draw(playground, currentView));
       } else {
         restarted.forEach(name -> print(name + " ended and was restarted"));
@@ -203,14 +203,14 @@ public final class PlaygroundCommand implements Runnable {
     }
     frame.append("\033[J");
     if (!playground.isStopping()) {
-      shell.out().print(frame);
-      shell.out().flush();
+      context.out().print(frame);
+      context.out().flush();
     }
   }
 
   private void stop(Playground playground) {
-    if (shell.isTerminal()) {
-      shell.out().print(OWN_SCREEN);
+    if (context.isTerminal()) {
+      context.out().print(OWN_SCREEN);
     }
     playground.stop(this::print);
   }
@@ -222,8 +222,8 @@ public final class PlaygroundCommand implements Runnable {
   }
 
   private void print(String line) {
-    shell.out().println(style.plain(line));
-    shell.out().flush();
+    context.out().println(style.plain(line));
+    context.out().flush();
   }
 
   private static void pause() {

@@ -1,9 +1,9 @@
 package dev.primacy.cli.playground;
 
 import dev.primacy.cli.command.CommandContext;
-import dev.primacy.localcluster.Leftovers;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.OsUser;
+import dev.primacy.localcluster.PlaygroundCleaner;
 import dev.primacy.localcluster.PlaygroundDiscoveryDirectory;
 import dev.primacy.localcluster.StartupCacheTraining;
 import java.nio.file.Path;
@@ -29,18 +29,18 @@ public final class RehearseCommand implements Runnable {
 
   @Mixin private LocalOptions where = new LocalOptions();
 
-  private final CommandContext shell;
+  private final CommandContext context;
 
-  RehearseCommand(CommandContext shell) {
-    this.shell = shell;
+  RehearseCommand(CommandContext context) {
+    this.context = context;
   }
 
   @Override
   public void run() {
     Path programs = where.programs(this::print);
     OsUser user = OsUser.forCaller();
-    PlaygroundDiscoveryDirectory markers = PlaygroundDiscoveryDirectory.of(shell.environment());
-    Leftovers.clean(markers, user, this::print);
+    PlaygroundDiscoveryDirectory markers = PlaygroundDiscoveryDirectory.of(context.environment());
+    PlaygroundCleaner.clean(markers, user, this::print);
     StartupCacheTraining.run(
         markers,
         () -> new LocalClusterLayout.Spec(where.directory(), programs, user, NODES, false),
@@ -48,7 +48,7 @@ public final class RehearseCommand implements Runnable {
   }
 
   private void print(String line) {
-    shell.out().println(line);
-    shell.out().flush();
+    context.out().println(line);
+    context.out().flush();
   }
 }

@@ -12,7 +12,7 @@ final class FailoverCommandTest extends CommandFixture {
   void whereNothingIsLostItIsAQuestionOnly() {
     manager.proveAll();
     assertThat(run("failover", "orders", "--to", "n1")).isEqualTo(2);
-    assertThat(manager.ordered()).isZero();
+    assertThat(manager.acceptedRequests()).isZero();
     assertThat(run("failover", "orders", "--to", "n1", "--yes")).isZero();
     assertThat(out()).isEqualTo("n2 -> n1: n1 is primary, epoch 3\n");
     assertThat(err()).contains("operation 40 has started: failover n2 -> n1");
@@ -35,7 +35,7 @@ final class FailoverCommandTest extends CommandFixture {
             """);
     assertThat(err())
         .endsWith("primacy failover orders --to n1 --accept-data-loss 56 --primary-is-down\n");
-    assertThat(manager.ordered()).isZero();
+    assertThat(manager.acceptedRequests()).isZero();
   }
 
   @Test
@@ -45,7 +45,7 @@ final class FailoverCommandTest extends CommandFixture {
     assertThat(
             run("failover", "--to", "n1", "--yes", "--primary-is-down", "--accept-data-loss", "55"))
         .isEqualTo(1);
-    assertThat(manager.ordered()).isZero();
+    assertThat(manager.acceptedRequests()).isZero();
   }
 
   @Test
@@ -53,7 +53,7 @@ final class FailoverCommandTest extends CommandFixture {
     assertThat(
             run("failover", "--to", "n1", "--yes", "--primary-is-down", "--accept-data-loss", "56"))
         .isZero();
-    assertThat(manager.ordered()).isEqualTo(1);
+    assertThat(manager.acceptedRequests()).isEqualTo(1);
   }
 
   @Test
@@ -76,15 +76,15 @@ final class FailoverCommandTest extends CommandFixture {
         .isEqualTo(1);
     assertThat(out()).contains("NO  n3 holds more");
     assertThat(err()).doesNotContain("--accept-data-loss");
-    assertThat(manager.ordered()).isZero();
+    assertThat(manager.acceptedRequests()).isZero();
   }
 
   @Test
-  void aDryRunOrdersNothing() {
+  void aDryRunRequestsNothing() {
     manager.proveAll();
     assertThat(run("failover", "--to", "n1", "--dry-run")).isZero();
     assertThat(out()).contains("ok  nothing would be lost");
-    assertThat(manager.ordered()).isZero();
+    assertThat(manager.acceptedRequests()).isZero();
   }
 
   @Test

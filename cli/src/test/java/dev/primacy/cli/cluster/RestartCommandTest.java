@@ -12,14 +12,14 @@ final class RestartCommandTest extends CommandFixture {
     assertThat(run("restart", "--rolling", "--yes")).as(err()).isZero();
     assertThat(out()).isEqualTo("n1: restarted\nn3: restarted\nn2: restarted\n");
     assertThat(manager.restarted()).containsExactly("n1", "n3");
-    assertThat(manager.ordered()).isEqualTo(1);
+    assertThat(manager.acceptedRequests()).isEqualTo(1);
   }
 
   @Test
   void restartsOneStandbyAlone() {
     assertThat(run("restart", "--node", "n3", "--yes")).isZero();
     assertThat(manager.restarted()).containsExactly("n3");
-    assertThat(manager.ordered()).isZero();
+    assertThat(manager.acceptedRequests()).isZero();
   }
 
   @Test

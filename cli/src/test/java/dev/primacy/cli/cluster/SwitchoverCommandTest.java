@@ -19,11 +19,11 @@ final class SwitchoverCommandTest extends CommandFixture {
   }
 
   @Test
-  void onlyShowsWhatWouldStandInTheWay() {
+  void onlyShowsWhatWouldBlockIt() {
     assertThat(run("switchover", "--dry-run")).isZero();
     assertThat(out()).isEqualTo("ok  n1 streams from the primary\n");
     assertThat(err()).contains("would move the primary from n2 to n1; nothing was changed");
-    assertThat(manager.ordered()).isZero();
+    assertThat(manager.acceptedRequests()).isZero();
   }
 
   @Test
@@ -35,7 +35,7 @@ final class SwitchoverCommandTest extends CommandFixture {
             "ok  n1 streams from the primary\n!!  1 running base backups of n2 will be aborted\n");
     assertThat(run("switchover", "--to", "n1", "--yes")).isZero();
     assertThat(err()).contains("primacy: warning: 1 running base backups of n2 will be aborted");
-    assertThat(manager.ordered()).isEqualTo(1);
+    assertThat(manager.acceptedRequests()).isEqualTo(1);
   }
 
   @Test
@@ -45,17 +45,17 @@ final class SwitchoverCommandTest extends CommandFixture {
     assertThat(err())
         .startsWith("primacy: warning: 1 running base backups")
         .contains("needs --yes");
-    assertThat(manager.ordered()).isZero();
+    assertThat(manager.acceptedRequests()).isZero();
   }
 
   @Test
-  void ordersNothingWhereSomethingStandsInTheWay() {
+  void requestsNothingWhereSomethingBlocksIt() {
     manager.hinder("n1 does not stream from the primary");
 
     assertThat(run("switchover", "--to", "n1", "--yes", "--wait", "0")).isEqualTo(1);
     assertThat(out()).isEqualTo("NO  n1 does not stream from the primary\n");
     assertThat(err()).endsWith("primacy: n1 cannot replace n2 as primary now; nothing was done\n");
-    assertThat(manager.ordered()).isZero();
+    assertThat(manager.acceptedRequests()).isZero();
   }
 
   @Test
@@ -63,14 +63,14 @@ final class SwitchoverCommandTest extends CommandFixture {
     assertThat(run("switchover", "--to", "n1")).isEqualTo(2);
     assertThat(err())
         .isEqualTo("primacy: nothing was done: without a terminal, this command needs --yes\n");
-    assertThat(manager.ordered()).isZero();
+    assertThat(manager.acceptedRequests()).isZero();
   }
 
   @Test
   void isDoneWhereTheTargetIsThePrimaryAlready() {
     assertThat(run("switchover", "--to", "n2", "--yes")).isZero();
     assertThat(out()).isEqualTo("n2 is already primary; nothing was done\n");
-    assertThat(manager.ordered()).isZero();
+    assertThat(manager.acceptedRequests()).isZero();
   }
 
   @Test
@@ -107,6 +107,6 @@ final class SwitchoverCommandTest extends CommandFixture {
 
     assertThat(exit.get()).isZero();
     assertThat(err()).contains("waiting for up to 60 s: n1 does not stream");
-    assertThat(manager.ordered()).isEqualTo(1);
+    assertThat(manager.acceptedRequests()).isEqualTo(1);
   }
 }

@@ -31,7 +31,7 @@ final class ConfigurationDocumentTest {
     Yaml.file("docs", text, findings)
         .ifPresent(root ->
             HostSections.read(
-                root, CertificateRole.MANAGER, new Section.Reading(findings, surroundings)));
+                root, CertificateRole.MANAGER, new Section.ParseContext(findings, surroundings)));
     return surroundings;
   }
 

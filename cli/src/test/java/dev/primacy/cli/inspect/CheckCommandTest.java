@@ -34,7 +34,7 @@ final class CheckCommandTest extends CommandFixture {
         CompletableFuture.supplyAsync(() -> run("check", "orders", "--wait", "60"));
     // The first request of each check looks for the leader, and names no cluster.
     await().until(() -> manager.lastRequest().contains("orders"));
-    manager.tell(
+    manager.reportStatus(
         StatusResponse.newBuilder()
             .setAnsweredBy("m1")
             .addManagers(

@@ -171,13 +171,13 @@ public final class Answers {
                 .setNode("n2")
                 .setAddress("n2.example:5432")
                 .setCertain(true))
-        .addNodes(told("n1", Role.ROLE_STANDBY, true).setLagBytes(176))
-        .addNodes(told("n2", Role.ROLE_PRIMARY, true))
-        .addNodes(told("n3", Role.ROLE_STANDBY, false))
+        .addNodes(topologyNode("n1", Role.ROLE_STANDBY, true).setLagBytes(176))
+        .addNodes(topologyNode("n2", Role.ROLE_PRIMARY, true))
+        .addNodes(topologyNode("n3", Role.ROLE_STANDBY, false))
         .build();
   }
 
-  private static TopologyNode.Builder told(String name, Role role, boolean mayServeReads) {
+  private static TopologyNode.Builder topologyNode(String name, Role role, boolean mayServeReads) {
     return TopologyNode.newBuilder()
         .setName(name)
         .setAddress(name + ".example:5432")

@@ -19,7 +19,7 @@ final class PlaygroundViewTest {
       new Failover(
           new Gap(Duration.ofMillis(412), "connection refused"), new Comparison(1368, List.of()));
 
-  private static PlaygroundView scene(List<Failover> failovers, OptionalLong postmaster) {
+  private static PlaygroundView view(List<Failover> failovers, OptionalLong postmaster) {
     return new PlaygroundView(
         Answers.status(),
         HistoryResponse.newBuilder().addOperations(Answers.failover()).build(),
@@ -33,7 +33,7 @@ final class PlaygroundViewTest {
   @Test
   void showsWhatRunsWhatTheWriterSawAndWhatToTry() {
     assertThat(
-            scene(List.of(GOOD), OptionalLong.of(4711))
+            view(List.of(GOOD), OptionalLong.of(4711))
                 .lines(TerminalCapabilities.PLAIN, ZoneOffset.UTC))
         .contains(
             "orders  epoch 2  steady  primary n2",
@@ -46,7 +46,7 @@ final class PlaygroundViewTest {
   }
 
   @Test
-  void aLossIsToldAsLoudlyAsNoLoss() {
+  void aLossIsReportedAsLoudlyAsNoLoss() {
     Failover bad = new Failover(GOOD.gap(), new Comparison(1368, List.of(7, 8)));
     assertThat(PlaygroundView.sentence(bad, TerminalCapabilities.PLAIN))
         .isEqualTo("pause 0.41 s, 1368 rows checked, 2 lost");
@@ -57,8 +57,7 @@ final class PlaygroundViewTest {
   @Test
   void beforeTheFirstFaultThereIsNoGap() {
     assertThat(
-            scene(List.of(), OptionalLong.empty())
-                .lines(TerminalCapabilities.PLAIN, ZoneOffset.UTC))
+            view(List.of(), OptionalLong.empty()).lines(TerminalCapabilities.PLAIN, ZoneOffset.UTC))
         .contains(
             "writer    1400 rows acknowledged, no pause yet",
             "try       (the primary is not running now)");

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 final class EpochAnnouncerTest {
 
   @Test
-  void eachEpochIsToldOnce() {
+  void eachEpochIsReportedOnce() {
     EpochAnnouncer epochs = new EpochAnnouncer();
     assertThat(epochs.fresh(List.of(Answers.failover())))
         .containsExactly("epoch 2: n2 became primary after 310 ms (n1 failed)");

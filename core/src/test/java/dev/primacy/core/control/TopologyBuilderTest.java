@@ -129,7 +129,7 @@ class TopologyBuilderTest {
             "n1 n3",
             c -> c.settings("n2", TopologyBuilderTest::mute)),
         reads(
-            "the candidates, while nobody is in charge",
+            "the candidates, while nobody is primary",
             "n2 n3",
             c -> c.begin().candidate("n2", "1:100").candidate("n3", "1:100")),
         reads(

@@ -104,7 +104,7 @@ final class ScenarioTest {
       case "leads" -> cluster.lead(who);
       case "crashes" -> cluster.node(who).server.crash();
       case "crashes with unsent WAL" -> cluster.node(who).server.crashWithUnsentWal();
-      case "is wanted in charge" -> cluster.switchTo(who);
+      case "is wanted as primary" -> cluster.switchTo(who);
       case "never stops" -> cluster.node(who).server.neverStops();
       case "is cut off" -> cluster.node(who).server.reachable(false);
       case "is firewalled" -> cluster.node(who).firewall();

@@ -84,7 +84,7 @@ class AnsibleIT extends OnFreshHosts {
           shell(
               "ssh %s kill -KILL %s"
                   .formatted(primary, postmaster(primary).lines().findFirst().orElseThrow()));
-      assertThat(writer.awaitGap(0, PATIENCE)).as("a failover").isPresent();
+      assertThat(writer.awaitGap(0, TIMEOUT)).as("a failover").isPresent();
       awaitSteady();
 
       System.out.println(shell(blocks.next()));

@@ -83,8 +83,8 @@ class InstallationIT extends OnFreshHosts {
       throws IOException, InterruptedException {
     int gaps = writer.gaps().size();
     breaks.accept(primary);
-    assertThat(writer.awaitGap(gaps, PATIENCE)).as(fault).isPresent();
-    assertThat(writer.awaitMore(10, PATIENCE)).as("rows on the next primary").isTrue();
+    assertThat(writer.awaitGap(gaps, TIMEOUT)).as(fault).isPresent();
+    assertThat(writer.awaitMore(10, TIMEOUT)).as("rows on the next primary").isTrue();
     System.out.println(fault + ": " + after(writer, gaps));
     mends.accept(primary);
     String next = awaitSteady();
@@ -109,7 +109,7 @@ class InstallationIT extends OnFreshHosts {
                 .formatted(host));
     String advice = "echo disabled >/etc/postgresql/15/old/start.conf";
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofSeconds(2))
         .until(() -> shell("primacy check >said || cat said").contains(advice));
     assertThat(shell("ssh %s '%s && ! pg_ctlcluster 15 old restart'".formatted(host, advice)))
@@ -142,7 +142,7 @@ class InstallationIT extends OnFreshHosts {
             """));
     awaitSteady();
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofSeconds(2))
         .until(() -> shell("primacy status").contains("expires in 99 days (agent"));
   }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 abstract class OnFreshHosts {
 
-  static final Duration PATIENCE = Duration.ofMinutes(3);
+  static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private static final Pattern COMMANDS = Pattern.compile("(?s)\n```sh\n(.*?)```");
   private static final Pattern PRIMARY = Pattern.compile("(pg[0-9]) is primary, and commits work");
@@ -97,7 +97,7 @@ abstract class OnFreshHosts {
 
   /** Waits until no problem is left, and returns the name of the primary. */
   static String awaitSteady() throws IOException, InterruptedException {
-    String said = shell("primacy check --wait " + PATIENCE.toSeconds());
+    String said = shell("primacy check --wait " + TIMEOUT.toSeconds());
     Matcher primary = PRIMARY.matcher(said);
     assertThat(primary.find()).as(said).isTrue();
     return primary.group(1);
@@ -129,7 +129,7 @@ abstract class OnFreshHosts {
   }
 
   private static AcknowledgedWriter writing(AcknowledgedWriter writer) {
-    assertThat(writer.awaitMore(SOME_ROWS, PATIENCE)).isTrue();
+    assertThat(writer.awaitMore(SOME_ROWS, TIMEOUT)).isTrue();
     return writer;
   }
 

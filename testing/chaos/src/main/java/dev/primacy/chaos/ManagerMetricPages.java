@@ -22,7 +22,7 @@ import javax.net.ssl.HttpsURLConnection;
 /** The lines of all managers' metrics pages at one moment. */
 public record ManagerMetricPages(List<String> lines) {
 
-  private static final int PATIENCE_MILLIS = 20_000;
+  private static final int TIMEOUT_MILLIS = 20_000;
 
   public static ManagerMetricPages of(LocalCluster cluster) throws IOException {
     Optional<TlsFiles> tls = cluster.plan().certificate();
@@ -32,7 +32,7 @@ public record ManagerMetricPages(List<String> lines) {
           tls.isEmpty() ? "http://" + manager.http() : "https://localhost:" + manager.http().port();
       URLConnection request =
           URI.create(server + "/metrics").toURL().openConnection(Proxy.NO_PROXY);
-      request.setReadTimeout(PATIENCE_MILLIS);
+      request.setReadTimeout(TIMEOUT_MILLIS);
       if (request instanceof HttpsURLConnection secure) {
         secure.setSSLSocketFactory(
             tls.orElseThrow().context(Set.of(CertificateRole.MANAGER)).getSocketFactory());

@@ -26,7 +26,7 @@ public final class Trial implements AutoCloseable {
   private static final int ROWS_BEFORE = 200;
   private static final int ROWS_WITHOUT = 1000;
   private static final Duration LIMIT = Duration.ofSeconds(60);
-  private static final Duration WELL_AGAIN = Duration.ofMinutes(2);
+  private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(2);
 
   /**
    * The result of one trial.
@@ -66,13 +66,13 @@ public final class Trial implements AutoCloseable {
   /** Waits until all is well, with the primary on the host where the scenario needs it. */
   public void arrange(FaultScenario scenario) {
     LocalCluster cluster = testbed.cluster();
-    cluster.awaitManagers(WELL_AGAIN);
-    cluster.awaitSteady(WELL_AGAIN, _ -> {});
+    cluster.awaitManagers(RECOVERY_TIMEOUT);
+    cluster.awaitSteady(RECOVERY_TIMEOUT, _ -> {});
     scenario.arrange(testbed);
-    cluster.awaitSteady(WELL_AGAIN, _ -> {});
+    cluster.awaitSteady(RECOVERY_TIMEOUT, _ -> {});
     // A restarted manager must first replay its log. Without this wait, that would distort the
     // measurement.
-    cluster.awaitManagers(WELL_AGAIN);
+    cluster.awaitManagers(RECOVERY_TIMEOUT);
   }
 
   public Result run(FaultScenario scenario) throws SQLException {
@@ -81,19 +81,19 @@ public final class Trial implements AutoCloseable {
     require(writer.awaitMore(ROWS_BEFORE, LIMIT));
     int gaps = writer.gaps().size();
     long epoch = cluster.status().orElseThrow().getClusters(0).getEpoch();
-    long struck = System.nanoTime();
-    Repair repair = scenario.strike(testbed);
+    long injectedAt = System.nanoTime();
+    Repair repair = scenario.inject(testbed);
     Optional<Duration> figure = Optional.empty();
     switch (scenario.measured()) {
       case WRITE_GAP -> require(writer.awaitGap(gaps, LIMIT).isPresent());
       case NO_GAP -> require(writer.awaitMore(ROWS_WITHOUT, LIMIT));
       case NEW_LEADER -> {
         require(cluster.awaitLeader(LIMIT));
-        figure = Optional.of(Duration.ofNanos(System.nanoTime() - struck));
+        figure = Optional.of(Duration.ofNanos(System.nanoTime() - injectedAt));
       }
     }
     repair.apply();
-    cluster.awaitSteady(WELL_AGAIN, _ -> {});
+    cluster.awaitSteady(RECOVERY_TIMEOUT, _ -> {});
     AcknowledgedWriter.Comparison comparison = writer.compare();
     return result(
         figure.orElseGet(() -> gapSince(gaps)),

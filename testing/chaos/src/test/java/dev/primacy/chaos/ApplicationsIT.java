@@ -82,7 +82,7 @@ class ApplicationsIT {
 
   @BeforeEach
   void awaitHealth() {
-    cluster.awaitManagers(RealCluster.WELL_AGAIN);
+    cluster.awaitManagers(RealCluster.RECOVERY_TIMEOUT);
     var _ = CLUSTER.awaitSteady();
   }
 

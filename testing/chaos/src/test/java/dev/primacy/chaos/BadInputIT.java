@@ -58,7 +58,7 @@ class BadInputIT {
         "topology nope",
         "explain --cluster nope"
       })
-  void nobodyIsToldOfAClusterThatIsNotThere(String command) {
+  void nobodyIsInformedOfAClusterThatIsNotThere(String command) {
     Run run = Run.of(cluster, command.split(" "));
     assertThat(run.exit()).isEqualTo(1);
     assertThat(run.out()).isEmpty();
@@ -168,7 +168,7 @@ class BadInputIT {
   }
 
   @Test
-  void everyMistakeOfAFileIsToldInOneRun() throws IOException {
+  void everyMistakeOfAFileIsReportedInOneRun() throws IOException {
     Path file = hosts.resolve("broken.yaml");
     Files.writeString(
         file,
@@ -205,7 +205,7 @@ class BadInputIT {
   /** The lock by which one agent keeps another from its directory is all that it leaves. */
   private static void assertUntouched(NewHost host, SortedMap<String, String> before) {
     assertThat(host.tree()).isEqualTo(before);
-    assertThat(Tree.of(host.state()).keySet())
+    assertThat(DirectoryTree.of(host.state()).keySet())
         .isEqualTo(new TreeSet<>(List.of("", "promise.lock")));
   }
 }

@@ -41,7 +41,7 @@ class BusyCoresIT {
             .cluster()
             .await(
                 "the lead to move",
-                RealCluster.WELL_AGAIN,
+                RealCluster.RECOVERY_TIMEOUT,
                 s ->
                     LocalCluster.leader(s).filter(leader::equals).isEmpty()
                         && LocalCluster.leader(s).isPresent());

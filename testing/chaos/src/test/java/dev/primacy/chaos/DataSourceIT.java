@@ -46,7 +46,7 @@ class DataSourceIT {
 
   @BeforeEach
   void makeTable() throws SQLException {
-    long _ = OneClusterBench.awaitWell(cluster);
+    long _ = OneClusterBench.awaitHealthy(cluster);
     try (Connection client = source.getConnection();
         Statement statement = client.createStatement()) {
       statement.execute(

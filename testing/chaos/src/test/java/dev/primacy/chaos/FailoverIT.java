@@ -67,10 +67,10 @@ class FailoverIT {
         .containsExactly(FencingEvidenceKind.FENCING_EVIDENCE_KIND_QUORUM_DETACHED);
     assertThat(operation.getChoice().getRankingCount()).isEqualTo(2);
     assertThat(operation.getPhaseTimesList()).isNotEmpty();
-    tellOfTheCrash(Scraped.of(cluster), epoch + 1);
+    tellOfTheCrash(ScrapedMetrics.of(cluster), epoch + 1);
   }
 
-  private static void tellOfTheCrash(Scraped scraped, long epoch) {
+  private static void tellOfTheCrash(ScrapedMetrics scraped, long epoch) {
     assertThat(scraped.managers())
         .allSatisfy(page ->
             assertThat(page.of("primacy_operations_total"))
@@ -131,7 +131,7 @@ class FailoverIT {
   }
 
   @Test
-  void aFrozenServerWhoseAgentLivesIsReplaced() throws InterruptedException {
+  void aFrozenServerWhoseAgentRunsIsReplaced() throws InterruptedException {
     NodeId old = cluster.primary();
     try (FrozenProcesses _ = cluster.freezeServer(old)) {
       assertThat(writer.awaitGap(0, GAP)).isPresent();
@@ -162,7 +162,7 @@ class FailoverIT {
     long epoch = CLUSTER.epoch();
     try (BusyCores _ = BusyCores.start();
         VerdictPoller seen = VerdictPoller.of(cluster);
-        Crowd crowd = Crowd.at(cluster, primary)) {
+        ConnectionFlood crowd = ConnectionFlood.at(cluster, primary)) {
       await().atMost(GAP).until(() -> crowd.refused() > 10);
       int before = writer.count();
       cluster.killAgent(primary);
@@ -223,7 +223,7 @@ class FailoverIT {
     cluster.startAgent(standby);
     cluster.await(
         "the standby to be synchronous again",
-        RealCluster.WELL_AGAIN,
+        RealCluster.RECOVERY_TIMEOUT,
         s -> syncStandbys(s).contains(standby.name()));
     assertThat(cluster.primary()).isEqualTo(primary);
   }

@@ -51,9 +51,9 @@ class ForcedFailoverIT {
     assertThat(refused.exit()).isEqualTo(1);
     assertThat(refused.sentence()).contains("--accept-data-loss ", "--primary-is-down");
 
-    Run ordered = Run.of(cluster, asTold(refused, "--yes", "--wait", "2"));
-    System.out.println(ordered.sentence());
-    assertThat(ordered.exit()).as("nobody is left to acknowledge").isEqualTo(4);
+    Run requested = Run.of(cluster, suggestedCommand(refused, "--yes", "--wait", "2"));
+    System.out.println(requested.sentence());
+    assertThat(requested.exit()).as("nobody is left to acknowledge").isEqualTo(4);
     cluster.startAgent(lost);
     await().atMost(SOON).until(() -> cluster.primary().equals(left));
     OperationRecord forced = CLUSTER.operation();
@@ -74,9 +74,9 @@ class ForcedFailoverIT {
   }
 
   /** The words of the command that the program offers, and some more. */
-  private static String[] asTold(Run refused, String... more) {
-    String told = refused.sentence();
-    String command = told.substring(told.indexOf("primacy failover") + "primacy ".length());
+  private static String[] suggestedCommand(Run refused, String... more) {
+    String advice = refused.sentence();
+    String command = advice.substring(advice.indexOf("primacy failover") + "primacy ".length());
     List<String> words = new ArrayList<>(List.of(command.strip().split("\\s+", -1)));
     words.addAll(List.of(more));
     return words.toArray(String[]::new);

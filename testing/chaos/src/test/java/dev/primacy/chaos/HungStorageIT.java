@@ -70,7 +70,7 @@ class HungStorageIT {
           .isPresent()
           .isNotEqualTo(Optional.of(leader));
     }
-    CLUSTER.cluster().awaitManagers(RealCluster.WELL_AGAIN);
+    CLUSTER.cluster().awaitManagers(RealCluster.RECOVERY_TIMEOUT);
   }
 
   private void assertReplaced(Function<NodeId, LoopDisks.Hung> fault) {

@@ -37,8 +37,8 @@ class LeaseIT {
     LocalCluster cluster = CLUSTER.cluster();
     var _ = CLUSTER.awaitSteady();
     NodeId old = cluster.primary();
-    try (GluedWriters glued = GluedWriters.at(cluster.server(old))) {
-      await().atMost(RealCluster.SOON).until(() -> glued.acknowledged().size() > SOME_ROWS);
+    try (PinnedWriters pinned = PinnedWriters.at(cluster.server(old))) {
+      await().atMost(RealCluster.SOON).until(() -> pinned.acknowledged().size() > SOME_ROWS);
       long cut = System.nanoTime();
       Repair repair = CLUSTER.testbed().partition(old, Direction.BOTH);
       SortedSet<Integer> late;
@@ -50,9 +50,9 @@ class LeaseIT {
         long chosen = System.nanoTime();
         await()
             .atMost(RealCluster.SOON)
-            .until(() -> glued.sentAfter(chosen).size() >= SOME_ATTEMPTS);
-        late = glued.sentAfter(chosen);
-        System.out.printf("another one in charge after %d ms%n", (chosen - cut) / 1_000_000);
+            .until(() -> pinned.sentAfter(chosen).size() >= SOME_ATTEMPTS);
+        late = pinned.sentAfter(chosen);
+        System.out.printf("a new primary after %d ms%n", (chosen - cut) / 1_000_000);
         assertThat(Duration.ofNanos(chosen - cut)).isGreaterThan(SHORTEST);
       } finally {
         repair.apply();
@@ -60,18 +60,20 @@ class LeaseIT {
       var operation = CLUSTER.operation();
       assertThat(RealCluster.fences(operation))
           .containsExactly(FencingEvidenceKind.FENCING_EVIDENCE_KIND_LEASE_EXPIRED);
-      SortedSet<Integer> told = glued.acknowledged();
-      assertThat(told).doesNotContainAnyElementsOf(late);
-      assertThat(glued.sentAfter(cut).headSet(late.first()))
+      SortedSet<Integer> reported = pinned.acknowledged();
+      assertThat(reported).doesNotContainAnyElementsOf(late);
+      assertThat(pinned.sentAfter(cut).headSet(late.first()))
           .as("in its lease")
-          .containsAnyElementsOf(told);
+          .containsAnyElementsOf(reported);
       assertThat(CLUSTER.awaitSteady().getPrimary()).isNotEqualTo(old.name());
-      assertThatTheLossIsTold(old);
+      assertThatTheLossIsReported(old);
     }
   }
 
-  private static void assertThatTheLossIsTold(NodeId old) {
-    await().atMost(RealCluster.WELL_AGAIN).until(() -> CLUSTER.operation().getLossesCount() > 0);
+  private static void assertThatTheLossIsReported(NodeId old) {
+    await()
+        .atMost(RealCluster.RECOVERY_TIMEOUT)
+        .until(() -> CLUSTER.operation().getLossesCount() > 0);
     OperationRecord operation = CLUSTER.operation();
     System.out.println(operation.getLossesList());
     assertThat(operation.getLosses(0).getPrimary()).isEqualTo(old.name());

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
  * An ext4 file system of its own for the data of each node and manager, mounted from a file, and
  * frozen.
  */
-final class LoopDisks implements RealCluster.Basement {
+final class LoopDisks implements RealCluster.StorageSetup {
 
   /** A disk that hangs, until this is closed: reads go on, writes wait. */
   interface Hung extends AutoCloseable {

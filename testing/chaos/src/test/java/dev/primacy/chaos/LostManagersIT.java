@@ -186,7 +186,7 @@ class LostManagersIT {
       cluster.killManager(manager);
     }
     for (ManagerId manager : lost) {
-      Tree.remove(directory(manager));
+      DirectoryTree.remove(directory(manager));
       cluster.startManager(manager);
     }
   }
@@ -206,7 +206,7 @@ class LostManagersIT {
   private void bringBack(ManagerId manager) {
     cluster.killManager(manager);
     try {
-      Tree.remove(directory(manager));
+      DirectoryTree.remove(directory(manager));
       Files.move(away(manager), directory(manager));
     } catch (IOException e) {
       throw new AssertionError(e);

@@ -72,9 +72,9 @@ class LostPrimaryIT {
     LocalCluster cluster = CLUSTER.cluster();
     NodeId old = cluster.primary();
     NodePostgres oldServer = cluster.server(old);
-    try (Told told = Told.by(cluster);
-        GluedWriters glued = GluedWriters.at(oldServer)) {
-      await().atMost(RealCluster.SOON).until(() -> glued.acknowledged().size() > SOME_ROWS);
+    try (ReportedPrimaries reported = ReportedPrimaries.by(cluster);
+        PinnedWriters pinned = PinnedWriters.at(oldServer)) {
+      await().atMost(RealCluster.SOON).until(() -> pinned.acknowledged().size() > SOME_ROWS);
       SortedSet<Integer> late;
       Repair repair = fault.apply(old);
       try {
@@ -82,8 +82,8 @@ class LostPrimaryIT {
         long afterTheChoice = System.nanoTime();
         await()
             .atMost(RealCluster.SOON)
-            .until(() -> glued.sentAfter(afterTheChoice).size() >= SOME_ATTEMPTS);
-        late = glued.sentAfter(afterTheChoice);
+            .until(() -> pinned.sentAfter(afterTheChoice).size() >= SOME_ATTEMPTS);
+        late = pinned.sentAfter(afterTheChoice);
         assertThat(CLUSTER.operation().getCause().getVerdict()).isEqualTo(verdict);
         assertThat(RealCluster.fences(CLUSTER.operation()))
             .containsExactly(FencingEvidenceKind.FENCING_EVIDENCE_KIND_QUORUM_DETACHED);
@@ -91,15 +91,15 @@ class LostPrimaryIT {
         repair.apply();
       }
       assertThat(CLUSTER.awaitSteady().getPrimary()).isNotEqualTo(old.name());
-      SortedSet<Integer> promised = glued.acknowledged();
+      SortedSet<Integer> promised = pinned.acknowledged();
       List<Integer> kept = rows(cluster.server(cluster.primary()));
       System.out.printf(
           "glued: %d acknowledged, %d kept, %d sent after the choice; %s%n",
-          promised.size(), kept.size(), late.size(), told);
+          promised.size(), kept.size(), late.size(), reported);
       assertThat(kept).containsAll(promised).doesNotContainAnyElementsOf(late);
       assertThat(promised).doesNotContainAnyElementsOf(late);
       await().atMost(RealCluster.SOON).until(() -> rows(oldServer).equals(kept));
-      assertThat(told.primaries())
+      assertThat(reported.primaries())
           .hasSizeGreaterThanOrEqualTo(2)
           .allSatisfy((_, names) -> assertThat(names).hasSize(1));
     }

@@ -133,7 +133,7 @@ class MovedManagersIT {
         Stream.of(managers).flatMap(manager -> Address.parse(manager).stream()).toList();
     try (ManagerClient client = new ManagerClient(asked, RealCluster.SOON)) {
       await()
-          .atMost(RealCluster.WELL_AGAIN)
+          .atMost(RealCluster.RECOVERY_TIMEOUT)
           .until(() -> {
             StatusResponse status =
                 client.query(operator -> operator.status(StatusRequest.getDefaultInstance()));

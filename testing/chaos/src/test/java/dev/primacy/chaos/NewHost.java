@@ -89,7 +89,7 @@ final class NewHost {
 
   /** All that there is, but for the agent's own directory. */
   SortedMap<String, String> tree() {
-    SortedMap<String, String> tree = Tree.of(directory);
+    SortedMap<String, String> tree = DirectoryTree.of(directory);
     tree.keySet().removeIf(name -> name.startsWith("state"));
     return tree;
   }

@@ -48,7 +48,7 @@ class PgBouncerIT {
 
   @BeforeEach
   void startPgBouncerAndItsAdapter() throws IOException, SQLException {
-    cluster.awaitManagers(RealCluster.WELL_AGAIN);
+    cluster.awaitManagers(RealCluster.RECOVERY_TIMEOUT);
     var _ = CLUSTER.awaitSteady();
     port = OtherProgram.freePort();
     Files.writeString(
@@ -205,7 +205,8 @@ class PgBouncerIT {
     await()
         .atMost(RealCluster.SOON)
         .until(() ->
-            Scraped.of(cluster).managers().stream().allMatch(page -> page.only(series) == value));
+            ScrapedMetrics.of(cluster).managers().stream()
+                .allMatch(page -> page.only(series) == value));
   }
 
   @Test

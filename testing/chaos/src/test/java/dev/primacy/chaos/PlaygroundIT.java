@@ -116,19 +116,19 @@ class PlaygroundIT {
 
   /** The files that each process of this kind has mapped into its memory. */
   private List<String> mapped(String role) {
-    return daemons(role).map(process -> told(process, "maps")).toList();
+    return daemons(role).map(process -> readProcFile(process, "maps")).toList();
   }
 
   private Stream<ProcessHandle> daemons(String role) {
     return ProcessHandle.allProcesses()
         .filter(process -> {
-          String command = told(process, "cmdline");
+          String command = readProcFile(process, "cmdline");
           return command.contains(home + "/pg/")
               && command.contains("dev.primacy.cli.Main\0" + role + "\0");
         });
   }
 
-  private static String told(ProcessHandle process, String file) {
+  private static String readProcFile(ProcessHandle process, String file) {
     try {
       return Files.readString(Path.of("/proc", Long.toString(process.pid()), file));
     } catch (IOException e) {

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.extension.TestWatcher;
 final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatcher {
 
   static final Duration SOON = Duration.ofMinutes(1);
-  static final Duration WELL_AGAIN = Duration.ofMinutes(2);
+  static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(2);
 
   /**
    * Three nodes on loopback, for all classes that leave their cluster as they found it. Starting a
@@ -45,7 +45,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   static final String SHARING = "shared-cluster";
 
   /** Like {@link #SHARED}, but each node is on a host that can be cut off. */
-  static final RealCluster SHARED_HOSTS = new RealCluster(3, false, true, Basement.NONE);
+  static final RealCluster SHARED_HOSTS = new RealCluster(3, false, true, StorageSetup.NONE);
 
   /** The tag of the classes that use {@link #SHARED_HOSTS}. */
   static final String SHARING_HOSTS = "shared-hosts";
@@ -53,15 +53,15 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   private static final Duration START = Duration.ofMinutes(3);
   private static final Duration WRITE_PAUSE = Duration.ofMillis(2);
   // A disk may stall for a second or two. That must not fail a call.
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final int FEW_ROWS = 100;
   private static final Path MEMORY = Path.of("/dev/shm");
   private static final long ROOM_FOR_CLUSTER = 16L << 30;
 
   /** What is made below a cluster before it starts, and taken away when it has ended. */
-  interface Basement {
-    Basement NONE =
-        new Basement() {
+  interface StorageSetup {
+    StorageSetup NONE =
+        new StorageSetup() {
           @Override
           public void build(LocalCluster cluster) {}
 
@@ -79,12 +79,12 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   private final boolean onNetworks;
   private final int maxFailovers;
   private final boolean hasTls;
-  private final Basement basement;
+  private final StorageSetup storageSetup;
   private Optional<ClusterUnderTest> testbed = Optional.empty();
   private int failures;
 
-  private RealCluster(int nodes, boolean async, boolean onNetworks, Basement basement) {
-    this(nodes, async, onNetworks, LocalClusterLayout.Spec.ANY_NUMBER, false, basement);
+  private RealCluster(int nodes, boolean async, boolean onNetworks, StorageSetup storageSetup) {
+    this(nodes, async, onNetworks, LocalClusterLayout.Spec.ANY_NUMBER, false, storageSetup);
   }
 
   private RealCluster(
@@ -93,44 +93,44 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
       boolean onNetworks,
       int maxFailovers,
       boolean hasTls,
-      Basement basement) {
+      StorageSetup storageSetup) {
     this.nodes = nodes;
     this.async = async;
     this.onNetworks = onNetworks;
     this.maxFailovers = maxFailovers;
     this.hasTls = hasTls;
-    this.basement = basement;
+    this.storageSetup = storageSetup;
   }
 
   /** All on loopback. */
   static RealCluster of(int nodes) {
-    return new RealCluster(nodes, false, false, Basement.NONE);
+    return new RealCluster(nodes, false, false, StorageSetup.NONE);
   }
 
   /** All on loopback; after so many automatic failovers an operator is asked. */
   static RealCluster withMaxFailovers(int nodes, int maxFailovers) {
-    return new RealCluster(nodes, false, false, maxFailovers, false, Basement.NONE);
+    return new RealCluster(nodes, false, false, maxFailovers, false, StorageSetup.NONE);
   }
 
   /** All on loopback, with certificates for every connection. */
   static RealCluster withTls(int nodes) {
     return new RealCluster(
-        nodes, false, false, LocalClusterLayout.Spec.ANY_NUMBER, true, Basement.NONE);
+        nodes, false, false, LocalClusterLayout.Spec.ANY_NUMBER, true, StorageSetup.NONE);
   }
 
-  static RealCluster on(Basement basement, int nodes) {
-    return new RealCluster(nodes, false, false, basement);
+  static RealCluster on(StorageSetup storageSetup, int nodes) {
+    return new RealCluster(nodes, false, false, storageSetup);
   }
 
   /** Each node is on a host that can be cut off. Commits wait for no standby, under a lease. */
   static RealCluster leasedOnHosts(int nodes) {
-    return new RealCluster(nodes, true, true, Basement.NONE);
+    return new RealCluster(nodes, true, true, StorageSetup.NONE);
   }
 
   @Override
   public void beforeAll(ExtensionContext context) throws IOException {
     if (testbed.isPresent()) {
-      awaitAllWell();
+      awaitHealthy();
       return;
     }
     AutoCloseable afterAllClasses = this::stop;
@@ -157,7 +157,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
                     maxFailovers,
                     hasTls),
                 onNetworks));
-    basement.build(cluster());
+    storageSetup.build(cluster());
     cluster().start(START, System.out::println);
   }
 
@@ -185,7 +185,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
     }
     Path home = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "home");
     try (Run.Started rehearsal = Run.start(home, "rehearse", "--dir", newDirectory().toString())) {
-      Run run = rehearsal.end(START.plus(WELL_AGAIN));
+      Run run = rehearsal.end(START.plus(RECOVERY_TIMEOUT));
       assertThat(run.exit()).as("%s %s", run.out(), run.err()).isZero();
       assertThat(run.out()).filteredOn(line -> line.startsWith("saved ")).hasSize(2);
       assertThat(run.out()).last().isEqualTo("stopped; nothing is left");
@@ -208,7 +208,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   private void stop() {
     testbed.ifPresent(running -> {
       running.close();
-      basement.remove();
+      storageSetup.remove();
       if (failures == 0) {
         running.cluster().removeFiles(); // otherwise the logs are wanted
       }
@@ -227,18 +227,18 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
 
   /** Waits until all is well, and begins to write. */
   AcknowledgedWriter startWriter() throws SQLException {
-    awaitAllWell();
+    awaitHealthy();
     return writes(AcknowledgedWriter.start(cluster().connectionString(), WRITE_PAUSE));
   }
 
   /** The same, for where no call may fail. */
   AcknowledgedWriter startPatientWriter() throws SQLException {
-    awaitAllWell();
-    return writes(AcknowledgedWriter.start(cluster().connectionString(), WRITE_PAUSE, PATIENCE));
+    awaitHealthy();
+    return writes(AcknowledgedWriter.start(cluster().connectionString(), WRITE_PAUSE, TIMEOUT));
   }
 
-  private void awaitAllWell() {
-    cluster().awaitManagers(WELL_AGAIN); // the test before may have restarted some
+  private void awaitHealthy() {
+    cluster().awaitManagers(RECOVERY_TIMEOUT); // the test before may have restarted some
     var _ = awaitSteady();
   }
 
@@ -259,7 +259,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   }
 
   ClusterStatus awaitSteady() {
-    return cluster().awaitSteady(WELL_AGAIN, System.out::println);
+    return cluster().awaitSteady(RECOVERY_TIMEOUT, System.out::println);
   }
 
   NodeId primary() {

@@ -32,7 +32,7 @@ class ReinitIT {
             .dataDir();
     Path mark = Files.writeString(data.resolve("of-the-old-data"), "");
     cluster.reinit(standby);
-    var _ = cluster.await("the new copy", RealCluster.WELL_AGAIN, _ -> Files.notExists(mark));
+    var _ = cluster.await("the new copy", RealCluster.RECOVERY_TIMEOUT, _ -> Files.notExists(mark));
     CLUSTER.requireAllRows(writer);
     assertThat(writer.gaps()).isEmpty();
   }

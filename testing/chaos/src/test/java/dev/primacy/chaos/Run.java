@@ -40,7 +40,7 @@ record Run(int exit, List<String> out, List<String> err) {
   static CompletableFuture<Run> inBackground(LocalCluster cluster, String... arguments) {
     return CompletableFuture.supplyAsync(
             () -> call(cluster, arguments), Thread.ofPlatform().daemon()::start)
-        .orTimeout(RealCluster.WELL_AGAIN.toSeconds(), TimeUnit.SECONDS);
+        .orTimeout(RealCluster.RECOVERY_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 
   private static Run call(LocalCluster cluster, String... arguments) {
@@ -201,7 +201,7 @@ record Run(int exit, List<String> out, List<String> err) {
     }
 
     /** What is killed cannot stop what it started. */
-    private void endInOrder() {
+    private void stopGracefully() {
       process.destroy();
       try {
         process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS);
@@ -221,7 +221,7 @@ record Run(int exit, List<String> out, List<String> err) {
 
     @Override
     public void close() {
-      endInOrder();
+      stopGracefully();
       try {
         Files.deleteIfExists(out);
         Files.deleteIfExists(err);

@@ -40,7 +40,7 @@ class StalledCommitsIT {
           "word that commits wait for both standbys",
           RealCluster.SOON,
           s -> isMissing(s.getClusters(0), standbys));
-      Page leader = Scraped.of(cluster).leader();
+      Page leader = ScrapedMetrics.of(cluster).leader();
       assertThat(leader.only("primacy_cluster_commit_wait_seconds")).isGreaterThanOrEqualTo(2);
       assertThat(leader.only("primacy_cluster_primary_up")).isZero();
     }

@@ -48,23 +48,23 @@ class StrangerIT {
   }
 
   @Test
-  void whatAStrangerAcknowledgesIsNotLostWithThePrimary() throws Exception {
+  void whatAnUnknownClientAcknowledgesIsNotLostWithThePrimary() throws Exception {
     NodeId old = cluster.primary();
     NodePostgres primary = cluster.server(old);
     List<PlannedNode> nodes = new ArrayList<>(cluster.plan().nodes());
     PlannedNode host = nodes.stream().filter(n -> n.id().equals(old)).findFirst().orElseThrow();
     nodes.remove(host);
     List<FrozenProcesses> standbys = nodes.stream().map(n -> cluster.freezeServer(n.id())).toList();
-    Process stranger = null;
+    Process foreignClient = null;
     try {
       await().atMost(RealCluster.SOON).until(() -> !hasFlushed(primary));
-      stranger = receive(host, name(primary, nodes.getFirst().id()));
+      foreignClient = receive(host, name(primary, nodes.getFirst().id()));
       await().atMost(RealCluster.SOON).until(() -> hasFlushed(primary));
       var _ = primary.kill();
     } finally {
       standbys.forEach(FrozenProcesses::close);
-      if (stranger != null) {
-        stranger.destroyForcibly().waitFor();
+      if (foreignClient != null) {
+        foreignClient.destroyForcibly().waitFor();
       }
     }
     assertThat(writer.awaitMore(SOME_ROWS, RealCluster.SOON)).isTrue();

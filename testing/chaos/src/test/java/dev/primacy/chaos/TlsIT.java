@@ -79,13 +79,13 @@ class TlsIT {
     ManagerId leader = CLUSTER.testbed().leader();
     cluster.killManager(leader); // all connections to it begin anew
     cluster.startManager(leader);
-    cluster.awaitManagers(RealCluster.WELL_AGAIN);
+    cluster.awaitManagers(RealCluster.RECOVERY_TIMEOUT);
     failOver(cluster);
     CLUSTER.requireAllRows(writer);
   }
 
   @Test
-  void theHistoryShowsWhoGaveWhichOrderAndWhatBecameOfIt() {
+  void theHistoryShowsWhoSentWhichRequestAndWhatBecameOfIt() {
     LocalCluster cluster = CLUSTER.cluster();
     var _ = CLUSTER.awaitSteady();
     assertThat(Run.of(cluster, "remove-node", cluster.primary().name()).exit()).isEqualTo(1);
@@ -130,8 +130,8 @@ class TlsIT {
     LocalClusterLayout plan = CLUSTER.cluster().plan();
     TlsFiles caller = TlsFiles.open(plan.tls(), CertificateRole.OPERATOR, System.out::println);
     Set<CertificateRole> servers = EnumSet.of(CertificateRole.MANAGER, CertificateRole.AGENT);
-    SSLContext stranger = SSLContext.getInstance("TLS");
-    stranger.init(null, new TrustManager[] {caller.trusting(servers)}, null);
+    SSLContext anonymous = SSLContext.getInstance("TLS");
+    anonymous.init(null, new TrustManager[] {caller.trusting(servers)}, null);
     Map<String, Address> ports =
         Map.of(
             "manager", plan.managers().getFirst().http(), "agent", plan.nodes().getFirst().http());
@@ -140,7 +140,7 @@ class TlsIT {
       Page page = metrics(port.getValue(), caller.context(servers));
       assertThat(page.only("primacy_%s_certificate_remaining_seconds".formatted(port.getKey())))
           .isCloseTo((double) caller.remaining().toSeconds(), within(600.0));
-      assertThatThrownBy(() -> metrics(port.getValue(), stranger)).isInstanceOf(IOException.class);
+      assertThatThrownBy(() -> metrics(port.getValue(), anonymous)).isInstanceOf(IOException.class);
     }
   }
 
@@ -155,7 +155,7 @@ class TlsIT {
 
   /** Their limits are per address, so the cluster does not notice these strangers. */
   @Test
-  void strangersOnEveryPortPreventNoFailover() throws Exception {
+  void attackersOnEveryPortPreventNoFailover() throws Exception {
     LocalCluster cluster = CLUSTER.cluster();
     AcknowledgedWriter writer = CLUSTER.startWriter();
     List<Long> managers = cluster.managerPids();
@@ -196,20 +196,20 @@ class TlsIT {
       PlannedNode host = cluster.plan().node(standby);
       Path mark = Files.writeString(host.dataDir().resolve("of-the-old-data"), "");
       cluster.reinit(standby);
-      var _ = cluster.await("a clone", RealCluster.WELL_AGAIN, _ -> Files.notExists(mark));
+      var _ = cluster.await("a clone", RealCluster.RECOVERY_TIMEOUT, _ -> Files.notExists(mark));
       failOver(cluster);
       refuseLogin(cluster, "planted-2");
-      List<String> told = new ArrayList<>();
+      List<String> printed = new ArrayList<>();
       for (String command : COMMANDS) {
         Run run = Run.of(cluster, command.split(" "));
         assertThat(run.out()).as(command + " " + run.err()).isNotEmpty();
-        told.addAll(run.out());
-        told.addAll(run.err());
+        printed.addAll(run.out());
+        printed.addAll(run.err());
       }
       for (long process : concat(cluster.managerPids(), cluster.agentPids())) {
         SetupCommand.require(List.of("kill", "-QUIT", Long.toString(process)), ""); // thread dump
       }
-      assertThat(told).noneMatch(search::contains);
+      assertThat(printed).noneMatch(search::contains);
       assertThat(search.processes()).isEmpty();
       assertThat(search.files(cluster.plan()))
           .as("for their owner alone")

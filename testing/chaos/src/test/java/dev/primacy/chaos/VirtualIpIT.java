@@ -59,13 +59,13 @@ class VirtualIpIT {
     } finally {
       frozen.forEach(FrozenProcesses::close);
     }
-    long _ = OneClusterBench.awaitWell(cluster);
+    long _ = OneClusterBench.awaitHealthy(cluster);
 
     NodeId second = CLUSTER.testbed().standby(_ -> true);
     cluster.switchover(second);
     awaitOnlyHolder(second);
     write(second);
-    long _ = OneClusterBench.awaitWell(cluster);
+    long _ = OneClusterBench.awaitHealthy(cluster);
 
     // No message tells this host of its successor.
     ClusterUnderTest.Repair repair =

@@ -78,17 +78,17 @@ public final class ClientsBench extends OneClusterBench {
 
   private static Gaps failOver(ClusterUnderTest testbed, PooledWriter ours, PooledWriter theirs) {
     LocalCluster cluster = testbed.cluster();
-    long _ = awaitWell(cluster);
+    long _ = awaitHealthy(cluster);
     NodeId old = cluster.primary();
     Predicate<String> isOld = cluster.plan().node(old).postgres().host()::equals;
-    long _ = ours.awaitWrite(isOld, PATIENCE);
-    long _ = theirs.awaitWrite(isOld, PATIENCE);
+    long _ = ours.awaitWrite(isOld, TIMEOUT);
+    long _ = theirs.awaitWrite(isOld, TIMEOUT);
     long struck = WallClock.millis();
     ClusterUnderTest.Repair repair = testbed.cutPower(old);
-    long dataSource = ours.awaitWrite(isOld.negate(), PATIENCE) - struck;
-    long hostList = theirs.awaitWrite(isOld.negate(), PATIENCE) - struck;
+    long dataSource = ours.awaitWrite(isOld.negate(), TIMEOUT) - struck;
+    long hostList = theirs.awaitWrite(isOld.negate(), TIMEOUT) - struck;
     repair.apply();
-    long _ = awaitWell(cluster);
+    long _ = awaitHealthy(cluster);
     return new Gaps(
         cluster.explain().getOperation().getConfirmedAtMillis() - struck, dataSource, hostList);
   }

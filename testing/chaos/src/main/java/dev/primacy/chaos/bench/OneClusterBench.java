@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 
 /** A measurement that runs on one new cluster of three nodes. */
 public abstract class OneClusterBench implements Callable<Integer> {
-  static final Duration PATIENCE = Duration.ofMinutes(3);
+  static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private static final int NODES = 3;
 
@@ -67,7 +67,7 @@ public abstract class OneClusterBench implements Callable<Integer> {
     ClusterUnderTest testbed = ClusterUnderTest.prepare(spec, needsNetworks());
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));
     out.println(MachineInfo.here());
-    testbed.cluster().start(PATIENCE, out::println);
+    testbed.cluster().start(TIMEOUT, out::println);
     boolean isGood = measure(testbed);
     testbed.close();
     if (isGood) {
@@ -83,9 +83,9 @@ public abstract class OneClusterBench implements Callable<Integer> {
   }
 
   /** Waits until all managers and nodes are well, and returns the epoch. */
-  public static long awaitWell(LocalCluster cluster) {
-    cluster.awaitManagers(PATIENCE);
-    return cluster.awaitSteady(PATIENCE, _ -> {}).getEpoch();
+  public static long awaitHealthy(LocalCluster cluster) {
+    cluster.awaitManagers(TIMEOUT);
+    return cluster.awaitSteady(TIMEOUT, _ -> {}).getEpoch();
   }
 
   /** Returns the value that so many percent do not exceed. */

@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
     })
 public final class SaturationBench extends OneClusterBench {
   private static final Duration WRITE_PAUSE = Duration.ofMillis(1);
-  private static final Duration LOOK = Duration.ofSeconds(1);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
   private static final int MOST_MINUTES = 24 * 60;
 
@@ -46,7 +46,7 @@ public final class SaturationBench extends OneClusterBench {
   public boolean measure(ClusterUnderTest testbed, Duration length) throws SQLException {
     LocalCluster cluster = testbed.cluster();
 
-    long epoch = awaitWell(cluster);
+    long epoch = awaitHealthy(cluster);
     double load = 0;
     try (AcknowledgedWriter writer =
             AcknowledgedWriter.start(cluster.connectionString(), WRITE_PAUSE);
@@ -55,13 +55,13 @@ public final class SaturationBench extends OneClusterBench {
         out.printf("%d busy loops for %d s%n", cores.count(), length.toSeconds());
         long until = System.nanoTime() + length.toNanos();
         while (until - System.nanoTime() > 0) {
-          LockSupport.parkNanos(LOOK.toNanos());
+          LockSupport.parkNanos(POLL_INTERVAL.toNanos());
           load =
               Math.max(load, ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
         }
       }
       AcknowledgedWriter.Comparison comparison = writer.compare();
-      long failovers = awaitWell(cluster) - epoch;
+      long failovers = awaitHealthy(cluster) - epoch;
       out.printf(
           Locale.ROOT,
           "highest load %.1f, acknowledged %d, lost %d, longest write gap %d ms,"

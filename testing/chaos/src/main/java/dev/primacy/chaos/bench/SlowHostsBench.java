@@ -60,13 +60,13 @@ final class SlowHostsBench extends OneClusterBench {
   @Override
   boolean measure(ClusterUnderTest testbed) throws IOException, SQLException {
     LocalCluster cluster = testbed.cluster();
-    long epoch = awaitWell(cluster);
+    long epoch = awaitHealthy(cluster);
     List<Object> directories = dataDirectories(cluster);
     List<PlannedNode> nodes = cluster.plan().nodes();
     int first = cluster.host(cluster.primary());
     int failed = 0;
     try (AcknowledgedWriter writer =
-        AcknowledgedWriter.start(cluster.connectionString(), WRITE_PAUSE, PATIENCE)) {
+        AcknowledgedWriter.start(cluster.connectionString(), WRITE_PAUSE, TIMEOUT)) {
       limitHosts(cluster);
       for (int i = 1; i <= switchovers; i++) {
         String target = nodes.get((first + i) % nodes.size()).id().name();
@@ -77,7 +77,7 @@ final class SlowHostsBench extends OneClusterBench {
       }
       failed += run(cluster, "check", "--wait", "120") ? 0 : 1;
       quotas.forEach(CpuQuota::close);
-      awaitWell(cluster);
+      awaitHealthy(cluster);
       long failovers =
           cluster.history().getOperationsList().stream()
               .filter(operation -> operation.getEpoch() > epoch && !operation.hasPlanned())

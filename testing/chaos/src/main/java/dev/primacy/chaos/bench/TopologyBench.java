@@ -70,7 +70,7 @@ public final class TopologyBench extends OneClusterBench {
   @Override
   public boolean measure(ClusterUnderTest testbed) throws IOException {
     LocalCluster cluster = testbed.cluster();
-    long epoch = awaitWell(cluster);
+    long epoch = awaitHealthy(cluster);
     long memory = MemoryUsage.of(cluster).managers();
     try (Subscribers all =
         new Subscribers(cluster.plan().managerAddresses(), cluster.plan().certificate())) {
@@ -79,7 +79,7 @@ public final class TopologyBench extends OneClusterBench {
       ManagerMetricPages connected = ManagerMetricPages.of(cluster);
       long memoryWhenConnected = MemoryUsage.of(cluster).managers();
       long dropped = switchOver(testbed, all);
-      long failovers = awaitWell(cluster) - epoch - trials;
+      long failovers = awaitHealthy(cluster) - epoch - trials;
       out.printf(
           "the primary's agent while they connected: %s%nthe primary's agent afterwards: %s%n",
           connected.reportIntervalsSince(before),
@@ -98,7 +98,7 @@ public final class TopologyBench extends OneClusterBench {
       for (int i = 1; i <= count; i++) {
         all.add(i % 11 != 0);
         if (i % AT_ONCE == 0 || i == count) {
-          var _ = all.awaitEpoch(epoch, PATIENCE);
+          var _ = all.awaitEpoch(epoch, TIMEOUT);
         }
       }
       out.printf(
@@ -112,11 +112,11 @@ public final class TopologyBench extends OneClusterBench {
     LocalCluster cluster = testbed.cluster();
     List<Long> delays = new ArrayList<>();
     long dropped = 0;
-    long epoch = awaitWell(cluster);
+    long epoch = awaitHealthy(cluster);
     for (int trial = 1; trial <= trials; trial++) {
       cluster.switchover(testbed.standby(_ -> true));
-      List<Informed> informed = all.awaitEpoch(epoch + 1, PATIENCE);
-      epoch = awaitWell(cluster);
+      List<Informed> informed = all.awaitEpoch(epoch + 1, TIMEOUT);
+      epoch = awaitHealthy(cluster);
       OperationRecord switchover = cluster.explain().getOperation();
       long proposed = switchover.getConfirmedAtMillis();
       print(
@@ -132,7 +132,7 @@ public final class TopologyBench extends OneClusterBench {
   /** Returns whether one failover was enough. */
   private boolean loseHost(ClusterUnderTest testbed, Subscribers all) throws IOException {
     LocalCluster cluster = testbed.cluster();
-    long epoch = awaitWell(cluster);
+    long epoch = awaitHealthy(cluster);
     NodeId primary = cluster.primary();
     out.printf(
         "killing the primary and %s; times count from now%n",
@@ -140,7 +140,7 @@ public final class TopologyBench extends OneClusterBench {
     long killed = WallClock.millis();
     ClusterUnderTest.Repair restart = testbed.killHost(primary);
     try {
-      List<Informed> informed = all.awaitEpoch(epoch + 1, PATIENCE);
+      List<Informed> informed = all.awaitEpoch(epoch + 1, TIMEOUT);
       out.printf(
           "new primary after %d ms; largest manager: %d MiB%n",
           cluster.explain().getOperation().getConfirmedAtMillis() - killed,
@@ -153,7 +153,7 @@ public final class TopologyBench extends OneClusterBench {
     } finally {
       restart.apply();
     }
-    long failovers = awaitWell(cluster) - epoch;
+    long failovers = awaitHealthy(cluster) - epoch;
     out.println("failovers for the lost host: " + failovers);
     return failovers == 1;
   }

@@ -15,13 +15,13 @@ import java.time.Duration;
 import java.util.List;
 
 /** What a scraper reads of every process of a cluster. */
-record Scraped(List<Page> managers, List<Page> agents) {
+record ScrapedMetrics(List<Page> managers, List<Page> agents) {
 
   private static final Duration LIMIT = Duration.ofSeconds(10);
 
-  static Scraped of(LocalCluster cluster) {
+  static ScrapedMetrics of(LocalCluster cluster) {
     try (HttpClient client = HttpClient.newHttpClient()) {
-      return new Scraped(
+      return new ScrapedMetrics(
           cluster.plan().managers().stream()
               .map(PlannedManager::http)
               .map(http -> page(client, http))

@@ -17,11 +17,11 @@ import java.util.stream.IntStream;
  * Clients on the host of one node that stay with it whatever happens: they write over its local
  * socket, and open another session where one does not answer. Their rows have numbers of their own.
  */
-final class GluedWriters implements AutoCloseable {
+final class PinnedWriters implements AutoCloseable {
 
   private static final int CLIENTS = 2;
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
-  private static final long GLANCE_NANOS = 1_000_000;
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
+  private static final long POLL_NANOS = 1_000_000;
   private static final long PAUSE_NANOS = 10_000_000;
   private static final long BEFORE_ANOTHER_SESSION_NANOS = 200_000_000;
 
@@ -33,7 +33,7 @@ final class GluedWriters implements AutoCloseable {
   private final SortedMap<Integer, Long> sent = new TreeMap<>();
   private final SortedSet<Integer> acknowledged = new TreeSet<>();
 
-  private GluedWriters(NodePostgres server) {
+  private PinnedWriters(NodePostgres server) {
     this.server = server;
     this.threads =
         IntStream.range(0, CLIENTS)
@@ -41,10 +41,10 @@ final class GluedWriters implements AutoCloseable {
             .toList();
   }
 
-  static GluedWriters at(NodePostgres server) {
+  static PinnedWriters at(NodePostgres server) {
     server.sql("create table if not exists glued_writes (id integer primary key)");
     server.sql("truncate glued_writes");
-    GluedWriters writers = new GluedWriters(server);
+    PinnedWriters writers = new PinnedWriters(server);
     writers.threads.forEach(Thread::start);
     return writers;
   }
@@ -80,12 +80,12 @@ final class GluedWriters implements AutoCloseable {
 
   /** Whatever is said instead, a warning or an error, promises nothing. */
   private boolean isAcknowledged(int id, Process session, BufferedReader out) throws IOException {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (!out.ready()) {
       if (deadline - System.nanoTime() < 0 || !session.isAlive()) {
         return false;
       }
-      LockSupport.parkNanos(GLANCE_NANOS);
+      LockSupport.parkNanos(POLL_NANOS);
     }
     return Integer.toString(id).equals(out.readLine()) && acknowledged(id);
   }
@@ -120,7 +120,7 @@ final class GluedWriters implements AutoCloseable {
     isRunning = false;
     try {
       for (Thread thread : threads) {
-        thread.join(PATIENCE.multipliedBy(3));
+        thread.join(TIMEOUT.multipliedBy(3));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -14,9 +14,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Everything below a directory, by relative path, each file with the hash of its contents. */
-final class Tree {
+final class DirectoryTree {
 
-  private Tree() {}
+  private DirectoryTree() {}
 
   static SortedMap<String, String> of(Path directory) {
     SortedMap<String, String> entries = new TreeMap<>();

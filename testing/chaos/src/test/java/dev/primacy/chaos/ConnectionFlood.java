@@ -18,7 +18,7 @@ import java.util.concurrent.locks.LockSupport;
  * Clients that take every connection of one server, and each that becomes free, and do nothing with
  * them.
  */
-final class Crowd implements AutoCloseable {
+final class ConnectionFlood implements AutoCloseable {
 
   private static final String TOO_MANY = "53300";
   private static final long PAUSE_NANOS = 20_000_000;
@@ -30,18 +30,19 @@ final class Crowd implements AutoCloseable {
   private volatile Optional<SQLException> trouble = Optional.empty();
   private volatile boolean isOpen = true;
 
-  private Crowd(ConnectionString server) {
+  private ConnectionFlood(ConnectionString server) {
     this.server = server;
     this.thread = Thread.ofPlatform().name("crowd").daemon().unstarted(this::push);
   }
 
   /** Clients that may take the reserved ones as well. */
-  static Crowd at(LocalCluster cluster, NodeId node) {
+  static ConnectionFlood at(LocalCluster cluster, NodeId node) {
     cluster.server(node).sql("create role crowd superuser login password 'crowd'");
     Address address = cluster.plan().node(node).postgres();
-    Crowd crowd = new Crowd(new ConnectionString(List.of(address), "crowd", "postgres", "crowd"));
-    crowd.thread.start();
-    return crowd;
+    ConnectionFlood flood =
+        new ConnectionFlood(new ConnectionString(List.of(address), "crowd", "postgres", "crowd"));
+    flood.thread.start();
+    return flood;
   }
 
   /** How often there was no connection left. */

@@ -9,11 +9,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Removes the files and processes of playgrounds that have ended or were killed. */
-public final class Leftovers {
+public final class PlaygroundCleaner {
 
   private static final Pattern OURS = Pattern.compile("program|secrets|tls|[mn][0-9]");
 
-  private Leftovers() {}
+  private PlaygroundCleaner() {}
 
   /** Stops the processes and removes the files of this user's playgrounds that were killed. */
   public static void clean(

@@ -6,7 +6,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-final class SpellingTest {
+final class SpellingSuggestionTest {
 
   @ParameterizedTest
   @CsvSource({"hots, host", "prot, port", "data_dri, data_dir", "colour,", "x,"})

@@ -21,14 +21,14 @@ import java.util.concurrent.locks.LockSupport;
  * Collects which node is primary in which epoch, as each manager reports it to subscribers and in
  * answers.
  */
-final class Told implements AutoCloseable {
+final class ReportedPrimaries implements AutoCloseable {
 
   private static final Duration ANSWER = Duration.ofMillis(500);
   private static final Duration PAUSE = Duration.ofMillis(20);
 
   private final LocalCluster cluster;
   private final List<TopologyClient> subscribers = new ArrayList<>();
-  private final List<Thread> askers = new ArrayList<>();
+  private final List<Thread> pollers = new ArrayList<>();
   private volatile boolean isAsking = true;
 
   // Guarded by this: the primaries of each epoch, and how often anything was told.
@@ -36,15 +36,15 @@ final class Told implements AutoCloseable {
   private int answers;
   private int messages;
 
-  private Told(LocalCluster cluster) {
+  private ReportedPrimaries(LocalCluster cluster) {
     this.cluster = cluster;
   }
 
-  static Told by(LocalCluster cluster) {
-    Told told = new Told(cluster);
-    cluster.plan().managers().forEach(told::follow);
-    told.askers.forEach(Thread::start);
-    return told;
+  static ReportedPrimaries by(LocalCluster cluster) {
+    ReportedPrimaries reported = new ReportedPrimaries(cluster);
+    cluster.plan().managers().forEach(reported::follow);
+    reported.pollers.forEach(Thread::start);
+    return reported;
   }
 
   private void follow(PlannedManager manager) {
@@ -54,7 +54,7 @@ final class Told implements AutoCloseable {
             .connect();
     subscribers.add(subscriber);
     var _ = subscriber.listen(this::heard);
-    askers.add(
+    pollers.add(
         Thread.ofPlatform().name("asks-" + manager.id()).daemon().unstarted(() -> ask(manager)));
   }
 
@@ -73,17 +73,17 @@ final class Told implements AutoCloseable {
 
   private synchronized void heard(Topology topology) {
     messages++;
-    topology.primary().ifPresent(primary -> told(topology.epoch(), primary.node()));
+    topology.primary().ifPresent(primary -> recordPrimary(topology.epoch(), primary.node()));
   }
 
   private synchronized void answered(StatusResponse status) {
     answers++;
     status.getClustersList().stream()
         .filter(c -> !c.getPrimary().isEmpty())
-        .forEach(c -> told(c.getEpoch(), c.getPrimary()));
+        .forEach(c -> recordPrimary(c.getEpoch(), c.getPrimary()));
   }
 
-  private void told(long epoch, String primary) {
+  private void recordPrimary(long epoch, String primary) {
     primaries.computeIfAbsent(epoch, _ -> new TreeSet<>()).add(primary);
   }
 
@@ -104,8 +104,8 @@ final class Told implements AutoCloseable {
     isAsking = false;
     subscribers.forEach(TopologyClient::close);
     try {
-      for (Thread asker : askers) {
-        asker.join(ANSWER.multipliedBy(10));
+      for (Thread poller : pollers) {
+        poller.join(ANSWER.multipliedBy(10));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

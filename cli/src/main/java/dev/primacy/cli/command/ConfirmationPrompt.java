@@ -6,9 +6,9 @@ import java.io.Console;
 import java.util.Locale;
 
 /** Asks the operator for confirmation before a command changes something. */
-public final class Consent {
+public final class ConfirmationPrompt {
 
-  private Consent() {}
+  private ConfirmationPrompt() {}
 
   /**
    * @param yes whether the operator has already confirmed with {@code --yes}
