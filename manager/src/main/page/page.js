@@ -5,6 +5,21 @@ const SAMPLES = 240;
 const lags = new Map();
 let answeredAt = new Date();
 
+const FENCES = {
+  'quorum detached': 'its synchronous standbys had left it',
+  'agent confirmed': 'its agent saw that PostgreSQL had ended',
+  'operator override': 'an operator confirmed that it was down',
+  'lease expired': 'its lease had expired',
+};
+const STANDINGS = {
+  chosen: 'was chosen',
+  equal: 'had as much WAL',
+  behind: 'had less WAL',
+  excluded: 'was not allowed to become primary',
+  reinstatable: 'could have stayed primary',
+  'more to replay': 'had more WAL to replay',
+};
+
 function element(tag, className, ...children) {
   const made = Object.assign(document.createElement(tag), {className});
   made.append(...children.filter(Boolean));
@@ -16,6 +31,8 @@ const card = (tone, title, ...rest) => element('div', `card ${tone}`, element('b
 // In protobuf's JSON, an enum value begins with its type, and a 64-bit number is a string.
 // An enum value that this manager does not know is a number.
 const words = (value, type) => String(value).replace(`${type}_`, '').replaceAll('_', ' ').toLowerCase();
+
+const when = date => date.toLocaleString(undefined, {timeZoneName: 'short'});
 
 function bytes(count) {
   const power = Math.min(4, Math.floor(Math.log2(count || 1) / 10));
@@ -67,16 +84,35 @@ function timeLine(phases) {
   });
 }
 
+// A node that was fenced in an earlier epoch, or that stays primary, needs no line.
+function fenceLine({primary, kind}) {
+  const name = words(kind, 'FENCING_EVIDENCE_KIND');
+  return !['earlier', 'self chosen'].includes(name) && line(`${primary} could acknowledge no more commits: ${FENCES[name] ?? name}.`);
+}
+
+function standing(rank) {
+  const name = words(rank.standing, 'STANDING');
+  return `${rank.node} ${STANDINGS[name] ?? name}.`;
+}
+
+function accessCards({poolers, nodes}) {
+  const addresses = node => node.state === 'silent' ? [] : node.details?.virtual_ips ?? [];
+  return [
+    ...poolers.map(({name, problem}) => card(problem ? 'bad' : 'good', name, line(problem || 'follows the primary'))),
+    ...nodes.flatMap(node => addresses(node).map(address => card(node.role === 'ROLE_PRIMARY' ? 'good' : 'bad', address, line(`held by ${node.name}`)))),
+  ];
+}
+
 function operationCard(operation) {
   const {planned, forced, cause, choice, problem, outcome} = operation;
   const order = planned ?? forced;
   const kind = planned ? 'switchover' : forced ? 'forced failover' : 'failover';
   return card({OUTCOME_CONFIRMED: 'good', OUTCOME_UNDER_WAY: 'busy'}[outcome] ?? 'bad', `Epoch ${operation.epoch}: ${kind}, ${words(outcome, 'OUTCOME')}`,
-    line(element('small', '', new Date(Number(operation.begun_at_millis)).toLocaleString())),
-    line(order ? `Ordered by ${order.requested_by}: from ${order.from} to ${order.to}.` : `Verdict on ${cause.node}: ${words(cause.verdict, 'VERDICT')}.`),
+    line(element('small', '', when(new Date(Number(operation.begun_at_millis))))),
+    line(order ? `Ordered by ${order.requested_by}: from ${order.from} to ${order.to}.` : `The primary ${cause.node} failed: ${words(cause.verdict, 'VERDICT')}.`),
     problem && line(`Problem: ${words(problem.kind, 'OPERATION_PROBLEM_KIND')}.`),
-    choice && line(`Fence: ${choice.fences.map(fence => `${fence.primary} (${words(fence.kind, 'FENCING_EVIDENCE_KIND')})`).join(', ')}.`),
-    choice && line(`Candidates: ${choice.ranking.map(rank => `${rank.node} (${words(rank.standing, 'STANDING')})`).join(', ')}.`),
+    ...(choice?.fences ?? []).map(fenceLine),
+    choice && line(choice.ranking.map(standing).join(' ')),
     ...operation.losses.map(loss => line(`Lost on ${loss.primary}: ${loss.bytes === undefined ? 'not yet known' : bytes(Number(loss.bytes))}.`)),
     ...timeLine(operation.phase_times));
 }
@@ -96,6 +132,8 @@ function showState({names, status, problems, operations}) {
   show('headline', [headline(cluster)]);
   show('problems', problems.length ? problems.map(text => element('p', 'card bad', text)) : [element('p', 'card good', 'No problem found.')]);
   show('nodes', (cluster?.nodes ?? []).map(nodeCard));
+  const access = cluster ? accessCards(cluster) : [];
+  show('access', access.length ? access : ['None.']);
   show('managers', status.managers.map(managerCard));
   show('operations', operations.length ? operations.reverse().map(operationCard) : ['None yet.']);
 }
@@ -110,7 +148,7 @@ async function refresh() {
     silence.hidden = true;
   } catch (error) {
     console.error(error);
-    silence.textContent = `This manager has not answered since ${answeredAt.toLocaleTimeString()}. Open the page of another one.`;
+    silence.textContent = `This manager has not answered since ${when(answeredAt)}. Open the page of another one.`;
     silence.hidden = false;
   } finally {
     setTimeout(refresh, 500);

@@ -369,7 +369,10 @@ public final class Agent implements AutoCloseable {
   private void publish(AgentReport made) {
     AgentReport report = made.with(nodeSettings); // a reload may have changed the tags
 
-    ServerDetails details = server.details();
+    ServerDetails details =
+        server.details().toBuilder()
+            .addAllVirtualIps(new VirtualIpNotes(settings.postgres().stateDir()).held())
+            .build();
     lastReport = Optional.of(new AgentGauges.TimedReport(report, details, System.nanoTime()));
     AgentMessage message =
         AgentMessage.newBuilder().setReport(ReportMapper.write(report, details)).build();

@@ -141,6 +141,9 @@ public final class VirtualIp {
       Thread.startVirtualThread(this::announce);
     }
     if (isNew) {
+      // On another thread, because a hung disk must not delay the renewal.
+      Thread.startVirtualThread(
+          () -> new VirtualIpNotes(settings.postgres().stateDir()).add(address.address()));
       LOGGER.info("node={} has taken {}", settings.node(), address.address());
     }
     state = State.HELD;

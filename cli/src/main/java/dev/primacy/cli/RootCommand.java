@@ -17,6 +17,7 @@ import dev.primacy.cli.inspect.CheckCommand;
 import dev.primacy.cli.inspect.DsnCommand;
 import dev.primacy.cli.inspect.ExplainCommand;
 import dev.primacy.cli.inspect.HistoryCommand;
+import dev.primacy.cli.inspect.PageCommand;
 import dev.primacy.cli.inspect.StatusCommand;
 import dev.primacy.cli.inspect.TopologyCommand;
 import dev.primacy.cli.managers.ManagersCommand;
@@ -69,6 +70,7 @@ final class RootCommand implements Runnable {
           RemoveNodeCommand.class,
           ExplainCommand.class,
           HistoryCommand.class,
+          PageCommand.class,
           DsnCommand.class,
           CertCommand.class,
           CompletionCommand.class,

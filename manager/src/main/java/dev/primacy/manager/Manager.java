@@ -128,7 +128,7 @@ public final class Manager implements AutoCloseable {
             .andThen(poolers::addGauges)
             .andThen(page -> addCertificateGauge(page, settings)));
     http = ManagerPages.serve(settings.self().http(), settings.tls(), log::status, metrics);
-    http.createContext("/", new StatusPage(questions, problems));
+    http.createContext("/", StatusPage.of(questions, problems));
     placement = new LeadershipMover(settings.id(), log, loop::snapshots, Manager::now);
     membership =
         new MembershipWatch(member, peers, reason -> ended.complete(new End(reason, true)));

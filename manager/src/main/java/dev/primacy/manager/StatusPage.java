@@ -7,6 +7,7 @@ import com.google.gson.JsonParser;
 import com.google.protobuf.util.JsonFormat;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
+import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.core.id.ClusterId;
@@ -17,14 +18,21 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the read-only page for browsers: three files, and the state that their script shows.
  *
+ * @param clusters gives the names of all clusters
+ * @param statusOf gives the status of the managers and of the named cluster
  * @param problems says in words what is wrong, and what to do
  */
-record StatusPage(StatusQueries questions, Function<StatusResponse, List<String>> problems)
+public record StatusPage(
+    Supplier<List<String>> clusters,
+    Function<String, StatusResponse> statusOf,
+    Function<String, HistoryResponse> historyOf,
+    Function<StatusResponse, List<String>> problems)
     implements HttpHandler {
 
   private static final int OK = 200;
@@ -34,10 +42,20 @@ record StatusPage(StatusQueries questions, Function<StatusResponse, List<String>
   private static final JsonFormat.Printer PRINTER =
       JsonFormat.printer().preservingProtoFieldNames().alwaysPrintFieldsWithNoPresence();
 
+  static StatusPage of(StatusQueries queries, Function<StatusResponse, List<String>> problems) {
+    return new StatusPage(
+        () -> queries.clusters().snapshots().keySet().stream().map(ClusterId::name).toList(),
+        queries::status,
+        queries::history,
+        problems);
+  }
+
   @Override
   public void handle(HttpExchange exchange) throws IOException {
     try (exchange) {
-      switch (exchange.getRequestMethod() + " " + exchange.getRequestURI().getPath()) {
+      String root = exchange.getHttpContext().getPath();
+      String path = exchange.getRequestURI().getPath().substring(root.length());
+      switch (exchange.getRequestMethod() + " /" + path) {
         case "GET /" -> send(exchange, "text/html", file("page.html"));
         case "GET /page.css" -> send(exchange, "text/css", file("page.css"));
         case "GET /page.js" -> send(exchange, "text/javascript", file("page.js"));
@@ -50,14 +68,13 @@ record StatusPage(StatusQueries questions, Function<StatusResponse, List<String>
 
   /** Returns the names of all clusters, and the state of the wanted one or else of the first. */
   private byte[] state(@Nullable String wanted) throws IOException {
-    List<String> names =
-        questions.clusters().snapshots().keySet().stream().map(ClusterId::name).toList();
+    List<String> names = clusters.get();
     String shown =
         wanted != null && names.contains(wanted) ? wanted : names.stream().findFirst().orElse("");
-    StatusResponse status = questions.status(shown);
+    StatusResponse status = statusOf.apply(shown);
     JsonArray operations = new JsonArray();
     if (!shown.isEmpty()) {
-      for (OperationRecord operation : questions.history(shown).getOperationsList()) {
+      for (OperationRecord operation : historyOf.apply(shown).getOperationsList()) {
         operations.add(JsonParser.parseString(PRINTER.print(operation)));
       }
     }

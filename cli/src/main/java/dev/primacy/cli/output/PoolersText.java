@@ -22,6 +22,17 @@ final class PoolersText {
         : Optional.of("an adapter runs for " + String.join(", ", names));
   }
 
+  /** Says which host holds each virtual IP address. */
+  static List<String> virtualIps(ClusterStatus cluster) {
+    return cluster.getNodesList().stream()
+        .filter(node -> !node.getState().equals("silent"))
+        .flatMap(node ->
+            node.getDetails().getVirtualIpsList().stream()
+                .map(address ->
+                    "%s holds the virtual IP address %s".formatted(node.getName(), address)))
+        .toList();
+  }
+
   static List<String> problems(ClusterStatus cluster) {
     return cluster.getPoolersList().stream()
         .filter(pooler -> !pooler.getProblem().isEmpty())

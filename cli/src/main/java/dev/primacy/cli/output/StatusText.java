@@ -112,6 +112,7 @@ public final class StatusText {
       addTroubles(cluster);
     }
     PoolersText.summary(cluster).ifPresent(line -> lines.add("  " + line));
+    PoolersText.virtualIps(cluster).forEach(line -> lines.add("  " + line));
     PoolersText.problems(cluster).forEach(line -> lines.add("  " + style.paint(Tone.BAD, line)));
     lines.add("");
   }

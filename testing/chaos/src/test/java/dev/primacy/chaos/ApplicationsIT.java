@@ -10,6 +10,7 @@ import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
+import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -202,6 +203,21 @@ class ApplicationsIT {
       browser.awaitText("Epoch %d: failover, confirmed".formatted(CLUSTER.epoch()), "first commit");
       assertThat(browser.evaluate("document.documentElement.scrollWidth")).isEqualTo("360");
       browser.savePicture(Path.of("target/page.png"));
+
+      try (Run.Started page = Run.start(cluster, "page")) {
+        String address =
+            await()
+                .atMost(RealCluster.SOON)
+                .until(page::said, lines -> !lines.isEmpty())
+                .getFirst();
+        browser.open(address);
+        browser.awaitText(
+            cluster.primary() + " is primary",
+            "The primary %s failed".formatted(old),
+            "was chosen");
+        browser.open(URI.create(address).resolve("/state").toString());
+        browser.awaitText("404");
+      }
     }
   }
 

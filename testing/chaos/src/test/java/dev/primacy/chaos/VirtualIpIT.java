@@ -65,6 +65,13 @@ class VirtualIpIT {
     cluster.switchover(second);
     awaitOnlyHolder(second);
     write(second);
+    await()
+        .atMost(RealCluster.SOON)
+        .untilAsserted(() ->
+            assertThat(Run.of(cluster, "status").out())
+                .filteredOn(line -> line.contains(ADDRESS))
+                .containsExactly(
+                    "  %s holds the virtual IP address %s".formatted(second, ADDRESS)));
     long _ = OneClusterBench.awaitHealthy(cluster);
 
     // No message tells this host of its successor.

@@ -1,0 +1,90 @@
+package dev.primacy.cli.inspect;
+
+import com.sun.net.httpserver.HttpServer;
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.HistoryRequest;
+import dev.primacy.api.v1.StatusRequest;
+import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.RemoteCommand;
+import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
+import dev.primacy.cli.output.CheckText;
+import dev.primacy.manager.StatusPage;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.operatorclient.ManagerClient;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.UUID;
+import java.util.concurrent.Semaphore;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The {@code page} command: shows the status page to a browser that has no certificate. */
+@Command(
+    name = "page",
+    description = {
+      "Serves the read-only status page on this computer, until you press Ctrl-C.",
+      "It asks the managers with your certificate, so your browser needs none."
+    })
+public final class PageCommand extends RemoteCommand {
+
+  @Mixin private final ClusterParameter cluster = new ClusterParameter();
+
+  @Option(
+      names = "--port",
+      paramLabel = "PORT",
+      description = "The port on 127.0.0.1. Default: any free one.")
+  private int port;
+
+  PageCommand(CommandContext context) {
+    super(context);
+  }
+
+  @Override
+  public void run(ManagerClient managers) {
+    String name = cluster.name().orElse("");
+    StatusResponse _ = status(managers, name); // a mistake shows here, not in the browser
+    // Other users of this computer, and scripts of other web pages, cannot guess this path.
+    String root = "/" + UUID.randomUUID() + "/";
+    HttpServer server = open();
+    server.createContext(root, page(managers));
+    server.start();
+    context
+        .out()
+        .printf(
+            "http://127.0.0.1:%d%s%s%n",
+            server.getAddress().getPort(), root, name.isEmpty() ? "" : "?" + name);
+    context.out().flush();
+    context.say("open this address in your browser; Ctrl-C ends the page");
+    new Semaphore(0).acquireUninterruptibly();
+  }
+
+  private HttpServer open() {
+    try {
+      return HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port), 0);
+    } catch (IOException | IllegalArgumentException e) {
+      throw new CommandFailure(
+          Exit.USAGE,
+          "port %d cannot be used (%s); choose another one with --port"
+              .formatted(port, e.getMessage()));
+    }
+  }
+
+  private static StatusPage page(ManagerClient managers) {
+    return new StatusPage(
+        () -> status(managers, "").getClustersList().stream().map(ClusterStatus::getName).toList(),
+        name -> status(managers, name),
+        name ->
+            managers.query(
+                operator -> operator.history(HistoryRequest.newBuilder().setCluster(name).build())),
+        status -> CheckText.of(status).problems());
+  }
+
+  private static StatusResponse status(ManagerClient managers, String cluster) {
+    return managers.query(
+        operator -> operator.status(StatusRequest.newBuilder().setCluster(cluster).build()));
+  }
+}
