@@ -59,7 +59,9 @@ final class SimulatedEffectSteps {
           case Clone e -> copy(e);
         };
     Runnable whenGivenUp = effect instanceof Promote ? host::killServer : () -> {};
-    return new SimulatedEffectAttempt(name, server, parts, host.pace().polls(), whenGivenUp);
+    // A real agent, too, waits much longer for a reload during a promotion.
+    int polls = host.pace().polls() * (effect instanceof Promote ? 10 : 1);
+    return new SimulatedEffectAttempt(name, server, parts, polls, whenGivenUp);
   }
 
   private List<Part> bootstrap(long token) {

@@ -28,12 +28,21 @@ final class SlowClusterTest {
   @Test
   void switchoversNeedNoFailoverAndNoRebuild() {
     for (long seed = 1; seed <= Long.getLong("seeds.slow", 50); seed++) {
-      Stage stage =
-          new Stage(ScenarioDraft.slowWithoutFaults(seed).build(), Integer.getInteger("trace", 0));
-      SeededRandom random = new SeededRandom(seed);
-      for (Class<? extends Operation> phase : PHASES) {
-        switchOver(stage, phase, random, seed);
-      }
+      run(seed);
+    }
+  }
+
+  @Test
+  void aTargetThatLoadsItsRuleSlowlyIsPromoted() {
+    run(1780);
+  }
+
+  private static void run(long seed) {
+    Stage stage =
+        new Stage(ScenarioDraft.slowWithoutFaults(seed).build(), Integer.getInteger("trace", 0));
+    SeededRandom random = new SeededRandom(seed);
+    for (Class<? extends Operation> phase : PHASES) {
+      switchOver(stage, phase, random, seed);
     }
   }
 
