@@ -122,6 +122,7 @@ public final class ValueMapper {
     var builder =
         dev.primacy.api.v1.Policy.newBuilder()
             .setRequired(policy.required())
+            .setRemoteApply(policy.remoteApply())
             .setAsyncFallback(write(policy.asyncFallback()))
             .setLossBoundBytes(policy.lossBoundBytes())
             .setAutomation(ApiEnums.AUTOMATION.write(policy.automation()))
@@ -155,7 +156,8 @@ public final class ValueMapper {
         new Policy.Budget(policy.getBudget().getFailovers(), read(policy.getBudget().getCalm())),
         policy.hasIsolationLimit()
             ? Optional.of(read(policy.getIsolationLimit()))
-            : Optional.empty());
+            : Optional.empty(),
+        policy.getRemoteApply());
   }
 
   private static dev.primacy.api.v1.AsyncFallbackPolicy.Builder write(

@@ -8,6 +8,7 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.log.v1.CommandProto;
 import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.OperationMapper;
 import dev.primacy.wire.ValueMapper;
 import java.util.Optional;
@@ -32,11 +33,11 @@ final class EntryCodec {
   static CommandProto.Entry write(Entry entry) {
     var builder = CommandProto.Entry.newBuilder().setAtMillis(entry.atMillis());
     switch (entry.change()) {
-      case Change.CreateCluster(var cluster, var policy) ->
+      case Change.CreateCluster(var cluster, var configuration) ->
           builder.setCreateCluster(
               CommandProto.CreateCluster.newBuilder()
                   .setCluster(cluster.name())
-                  .setPolicy(ValueMapper.write(policy)));
+                  .setConfiguration(ConfigurationMapper.write(configuration)));
       case Change.DeleteCluster(var cluster, var basis) ->
           builder.setDeleteCluster(
               CommandProto.DeleteCluster.newBuilder().setCluster(cluster.name()).setBasis(basis));
@@ -66,7 +67,7 @@ final class EntryCodec {
           case CREATE_CLUSTER ->
               new Change.CreateCluster(
                   new ClusterId(entry.getCreateCluster().getCluster()),
-                  ValueMapper.read(entry.getCreateCluster().getPolicy()));
+                  ConfigurationMapper.read(entry.getCreateCluster().getConfiguration()));
           case DELETE_CLUSTER ->
               new Change.DeleteCluster(
                   new ClusterId(entry.getDeleteCluster().getCluster()),
@@ -104,6 +105,11 @@ final class EntryCodec {
               CommandProto.UpdateSettings.newBuilder()
                   .setNode(node.name())
                   .setSettings(ValueMapper.write(settings)));
+      case ReplicatedCommand.ChangeConfiguration(var policy, var postgres) ->
+          builder.setChangeConfiguration(
+              CommandProto.ChangeConfiguration.newBuilder()
+                  .setPolicy(ValueMapper.write(policy))
+                  .setPostgres(ConfigurationMapper.write(postgres)));
       case ReplicatedCommand.Bootstrap(var node) ->
           builder.setBootstrap(CommandProto.Bootstrap.newBuilder().setNode(node.name()));
       case ReplicatedCommand.Bootstrapped(var systemId) ->
@@ -196,6 +202,10 @@ final class EntryCodec {
           new ReplicatedCommand.UpdateSettings(
               new NodeId(command.getUpdateSettings().getNode()),
               ValueMapper.read(command.getUpdateSettings().getSettings()));
+      case CHANGE_CONFIGURATION ->
+          new ReplicatedCommand.ChangeConfiguration(
+              ValueMapper.read(command.getChangeConfiguration().getPolicy()),
+              ConfigurationMapper.read(command.getChangeConfiguration().getPostgres()));
       case BOOTSTRAP ->
           new ReplicatedCommand.Bootstrap(new NodeId(command.getBootstrap().getNode()));
       case BOOTSTRAPPED ->

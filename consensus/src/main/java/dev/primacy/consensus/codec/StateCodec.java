@@ -18,6 +18,7 @@ import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.log.v1.StateProto;
 import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.EnumMapping;
 import dev.primacy.wire.OperationMapper;
 import dev.primacy.wire.ValueMapper;
@@ -85,7 +86,7 @@ final class StateCodec {
             .setLastGrant(state.lastGrant())
             .setFailovers(state.failovers())
             .setCrashes(state.crashes())
-            .setPolicy(ValueMapper.write(state.policy()))
+            .setConfiguration(ConfigurationMapper.write(state.configuration()))
             .setRevision(state.revision());
     state.systemId().ifPresent(builder::setSystemId);
     if (!state.generation().equals(RecoveryGeneration.FIRST)) {
@@ -109,7 +110,7 @@ final class StateCodec {
         state.getLastGrant(),
         state.getFailovers(),
         state.getCrashes(),
-        ValueMapper.read(state.getPolicy()),
+        ConfigurationMapper.read(state.getConfiguration()),
         state.getHistoryList().stream().map(OperationMapper::read).toList(),
         state.getRevision());
   }

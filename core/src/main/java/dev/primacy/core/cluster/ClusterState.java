@@ -15,6 +15,7 @@ import dev.primacy.core.cluster.ReplicatedCommand.BeginSwitchoverEpoch;
 import dev.primacy.core.cluster.ReplicatedCommand.Bootstrap;
 import dev.primacy.core.cluster.ReplicatedCommand.Bootstrapped;
 import dev.primacy.core.cluster.ReplicatedCommand.CancelSwitchover;
+import dev.primacy.core.cluster.ReplicatedCommand.ChangeConfiguration;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
 import dev.primacy.core.cluster.ReplicatedCommand.Choose;
 import dev.primacy.core.cluster.ReplicatedCommand.Confirm;
@@ -87,7 +88,7 @@ public record ClusterState(
     long lastGrant,
     int failovers,
     int crashes,
-    Policy policy,
+    ClusterConfiguration configuration,
     List<OperationRecord> history,
     long revision) {
 
@@ -97,12 +98,17 @@ public record ClusterState(
   }
 
   public static ClusterState created(ClusterId id, Policy policy, long index) {
-    return created(id, policy, RecoveryGeneration.FIRST, Epoch.NONE, index);
+    return created(
+        id, ClusterConfiguration.first(policy), RecoveryGeneration.FIRST, Epoch.NONE, index);
   }
 
   /** A cluster without nodes, whose first primary gets the epoch after {@code epoch}. */
   static ClusterState created(
-      ClusterId id, Policy policy, RecoveryGeneration generation, Epoch epoch, long index) {
+      ClusterId id,
+      ClusterConfiguration configuration,
+      RecoveryGeneration generation,
+      Epoch epoch,
+      long index) {
     return new ClusterState(
         id,
         generation,
@@ -114,9 +120,13 @@ public record ClusterState(
         0,
         0,
         0,
-        policy,
+        configuration,
         List.of(),
         generation.numberOf(index));
+  }
+
+  public Policy policy() {
+    return configuration.policy();
   }
 
   /**
@@ -140,7 +150,7 @@ public record ClusterState(
    * one.
    */
   public boolean isLeased(NodeId primary) {
-    return policy.lease().isPresent()
+    return policy().lease().isPresent()
         && primaryEpochs.stream()
             .filter(r -> r.primary().equals(primary))
             .anyMatch(PrimaryEpoch::mayBeAsync);
@@ -148,7 +158,7 @@ public record ClusterState(
 
   /** How many more automatic failovers happen without a delay; may be negative. */
   public int failoversLeft() {
-    return policy.budget().failovers() - failovers;
+    return policy().budget().failovers() - failovers;
   }
 
   /** The last confirmed primary epoch, which is the one that subscribers see. */
@@ -174,7 +184,7 @@ public record ClusterState(
         lastGrant,
         failovers,
         crashes,
-        policy,
+        configuration,
         history.subList(Math.max(0, history.size() - count), history.size()),
         revision);
   }
@@ -210,6 +220,7 @@ public record ClusterState(
     switch (command) {
       case Register c -> draft.register(c);
       case UpdateSettings c when nodes.find(c.node()).isPresent() -> draft.updateSettings(c);
+      case ChangeConfiguration c when isChange(c) -> draft.configure(c);
       case Bootstrap(NodeId node) when !hasHadPrimary() && isStandby(node) -> draft.bootstrap(node);
       case Bootstrapped(long id) when operation instanceof Bootstrapping -> draft.bootstrapped(id);
       case PrepareSwitchover(Switchover request)
@@ -245,6 +256,7 @@ public record ClusterState(
       case ResumeFailovers _ when failovers > 0 -> draft.resumeFailovers();
       case RemoveNode(NodeId node) when isRemovable(node) -> draft.remove(node);
       case UpdateSettings _,
+          ChangeConfiguration _,
           Bootstrap _,
           Bootstrapped _,
           PrepareSwitchover _,
@@ -271,6 +283,10 @@ public record ClusterState(
   /** Whether the cluster has, or had, a primary, so that there are data to lose. */
   public boolean hasHadPrimary() {
     return !(operation instanceof Created || operation instanceof Bootstrapping);
+  }
+
+  private boolean isChange(ChangeConfiguration c) {
+    return !configuration.changedTo(c.policy(), c.postgres()).equals(configuration);
   }
 
   private boolean hasLivePrimary() {
@@ -408,6 +424,7 @@ public record ClusterState(
     private long lastGrant;
     private int failovers;
     private int crashes;
+    private ClusterConfiguration configuration;
     private final List<OperationRecord> history;
 
     Draft(ClusterState before, long index, Safeguards safeguards) {
@@ -417,6 +434,7 @@ public record ClusterState(
       generation = before.generation();
       systemId = before.systemId();
       epoch = before.epoch();
+      configuration = before.configuration();
       operation = before.operation();
       primaryEpochs = new ArrayList<>(before.primaryEpochs());
       nodes = before.nodes();
@@ -636,6 +654,10 @@ public record ClusterState(
       replaceLastPrimaryEpoch(primaryEpoch.withRules(rules));
     }
 
+    void configure(ChangeConfiguration c) {
+      configuration = configuration.changedTo(c.policy(), c.postgres());
+    }
+
     void admit(NodeId node) {
       grant(node);
     }
@@ -689,7 +711,7 @@ public record ClusterState(
           lastGrant,
           failovers,
           crashes,
-          before.policy(),
+          configuration,
           history,
           index);
     }

@@ -16,7 +16,11 @@ public record Entry(Change change, long atMillis) {
   public sealed interface Change {
 
     /** Creates a cluster without nodes. */
-    record CreateCluster(ClusterId cluster, Policy policy) implements Change {}
+    record CreateCluster(ClusterId cluster, ClusterConfiguration configuration) implements Change {
+      public CreateCluster(ClusterId cluster, Policy policy) {
+        this(cluster, ClusterConfiguration.first(policy));
+      }
+    }
 
     /**
      * Forgets a cluster, except for its {@link AllClusters.Tombstone}.

@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param budget how many automatic failovers in succession happen without a delay
  * @param isolationLimit how long a primary still serves reads while it reaches neither a manager
  *     nor enough standbys to acknowledge a commit. It may have been replaced. Empty means forever
+ * @param remoteApply whether a commit also waits until the synchronous standbys have replayed it
  */
 public record Policy(
     int required,
@@ -23,7 +24,8 @@ public record Policy(
     Times times,
     Optional<Lease> lease,
     Budget budget,
-    Optional<Duration> isolationLimit) {
+    Optional<Duration> isolationLimit,
+    boolean remoteApply) {
 
   public static final Duration DEFAULT_ISOLATION_LIMIT = Duration.ofSeconds(30);
 
@@ -43,7 +45,8 @@ public record Policy(
           Times.DEFAULT,
           Optional.empty(),
           Budget.DEFAULT,
-          Optional.of(DEFAULT_ISOLATION_LIMIT));
+          Optional.of(DEFAULT_ISOLATION_LIMIT),
+          false);
 
   /** Commits do not wait for standbys. */
   public static final Policy ASYNC =
@@ -55,7 +58,8 @@ public record Policy(
           Times.DEFAULT,
           Optional.empty(),
           Budget.DEFAULT,
-          Optional.of(DEFAULT_ISOLATION_LIMIT));
+          Optional.of(DEFAULT_ISOLATION_LIMIT),
+          false);
 
   /** How much Primacy does without an operator. */
   public enum Automation {
@@ -89,6 +93,12 @@ public record Policy(
             Duration.ofSeconds(1),
             Duration.ofSeconds(10),
             1 << 20);
+
+    /** The limits that follow from {@code failover.delay}, which becomes {@code silent}. */
+    public static Times forDelay(Duration delay) {
+      Duration stuck = delay.compareTo(DEFAULT.stuck) > 0 ? delay : DEFAULT.stuck;
+      return new Times(delay, DEFAULT.grace, DEFAULT.drop, stuck, DEFAULT.caughtUpBytes);
+    }
 
     /**
      * How long an agent may send nothing before others are asked about its node. This is shorter
@@ -168,12 +178,28 @@ public record Policy(
 
   public Policy withLossBound(long bytes) {
     return new Policy(
-        required, asyncFallback, bytes, automation, times, lease, budget, isolationLimit);
+        required,
+        asyncFallback,
+        bytes,
+        automation,
+        times,
+        lease,
+        budget,
+        isolationLimit,
+        remoteApply);
   }
 
   public Policy withBudget(Budget terms) {
     return new Policy(
-        required, asyncFallback, lossBoundBytes, automation, times, lease, terms, isolationLimit);
+        required,
+        asyncFallback,
+        lossBoundBytes,
+        automation,
+        times,
+        lease,
+        terms,
+        isolationLimit,
+        remoteApply);
   }
 
   public Policy withLease(Lease terms) {
@@ -185,12 +211,21 @@ public record Policy(
         times,
         Optional.of(terms),
         budget,
-        isolationLimit);
+        isolationLimit,
+        remoteApply);
   }
 
   public Policy withIsolationLimit(Optional<Duration> limit) {
     return new Policy(
-        required, asyncFallback, lossBoundBytes, automation, times, lease, budget, limit);
+        required,
+        asyncFallback,
+        lossBoundBytes,
+        automation,
+        times,
+        lease,
+        budget,
+        limit,
+        remoteApply);
   }
 
   public Policy {

@@ -38,6 +38,10 @@ public sealed interface ReplicatedCommand {
   /** Updates a node's settings; its grant stays valid. */
   record UpdateSettings(NodeId node, NodeSettings settings) implements ReplicatedCommand {}
 
+  /** Makes the next version of the configuration, unless it equals the current one. */
+  record ChangeConfiguration(Policy policy, PostgresConfiguration postgres)
+      implements ReplicatedCommand {}
+
   /** Chooses the node that is to become the first primary. */
   record Bootstrap(NodeId node) implements ReplicatedCommand {}
 

@@ -144,7 +144,8 @@ final class PrimaryChoiceResultTest {
                         Policy.QUORUM.times(),
                         Policy.QUORUM.lease(),
                         Policy.QUORUM.budget(),
-                        Optional.empty()))
+                        Optional.empty(),
+                        false))
                 .withPrimary("a")
                 .withStandby("b")
                 .pendingRule(0, "")
@@ -498,7 +499,8 @@ final class PrimaryChoiceResultTest {
             Policy.QUORUM.times(),
             Policy.QUORUM.lease(),
             Policy.QUORUM.budget(),
-            Optional.empty());
+            Optional.empty(),
+            false);
     return aCluster(policy)
         .withPrimary("a")
         .withStandby("b")

@@ -46,6 +46,8 @@ final class Commands {
     state.history().forEach(r -> commands.add(new ReplicatedCommand.MeasureLoss(r.id(), A, 7)));
     commands.add(new ReplicatedCommand.ResumeFailovers());
     commands.add(new ReplicatedCommand.RemoveNode(B));
+    commands.add(
+        new ReplicatedCommand.ChangeConfiguration(Policy.ASYNC, PostgresConfiguration.NONE));
     for (long number : List.of(state.epoch().number(), state.epoch().number() + 1)) {
       for (NodeId to : List.of(A, B, UNKNOWN_NODE)) {
         commands.add(forced(new Epoch(number), A, to));

@@ -363,7 +363,8 @@ final class DurabilityRuleUpdaterTest {
         Policy.QUORUM.times(),
         Policy.QUORUM.lease(),
         Policy.QUORUM.budget(),
-        Optional.empty());
+        Optional.empty(),
+        false);
   }
 
   private static ClusterBuilder trio() {

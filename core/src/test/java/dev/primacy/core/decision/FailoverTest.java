@@ -140,7 +140,8 @@ final class FailoverTest {
                         Policy.QUORUM.times(),
                         Policy.QUORUM.lease(),
                         Policy.QUORUM.budget(),
-                        Optional.empty()))
+                        Optional.empty(),
+                        false))
                 .withPrimary("a")
                 .withStandby("b")
                 .silent("a", 60_000),

@@ -184,7 +184,7 @@ public final class ClusterBuilder {
             state.lastGrant(),
             state.failovers(),
             state.crashes(),
-            state.policy(),
+            state.configuration(),
             state.history(),
             state.revision());
     return this;

@@ -271,6 +271,7 @@ final class ScenarioCluster {
       case ReplicatedCommand.OrderRebuild(var node, var reason) ->
           "OrderRebuild " + node + ", " + reason;
       case ReplicatedCommand.ResumeFailovers _ -> "ResumeFailovers";
+      case ReplicatedCommand.ChangeConfiguration _ -> "ChangeConfiguration";
       case ReplicatedCommand.RemoveNode(var node) -> "RemoveNode " + node;
     };
   }

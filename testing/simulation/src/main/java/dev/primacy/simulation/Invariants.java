@@ -360,6 +360,7 @@ public final class Invariants {
               .ifPresent(w -> lacks(SimulationHistory.commits(w), world, "confirmed", after));
         }
         case ReplicatedCommand.Register _,
+            ReplicatedCommand.ChangeConfiguration _,
             ReplicatedCommand.UpdateSettings _,
             ReplicatedCommand.Bootstrap _,
             ReplicatedCommand.Bootstrapped _,

@@ -88,6 +88,7 @@ final class SimulationHistory {
       case ReplicatedCommand.Confirm _ -> confirmed(after);
       case ReplicatedCommand.ActivateRule _ -> activated(after);
       case ReplicatedCommand.Register _,
+          ReplicatedCommand.ChangeConfiguration _,
           ReplicatedCommand.UpdateSettings _,
           ReplicatedCommand.Bootstrapped _,
           ReplicatedCommand.BeginEpoch _,

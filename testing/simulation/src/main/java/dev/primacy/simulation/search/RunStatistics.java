@@ -41,6 +41,7 @@ public final class RunStatistics {
       case ReplicatedCommand.ActivateRule _ -> rules++;
       case ReplicatedCommand.OrderRebuild _ -> rebuilt++;
       case ReplicatedCommand.Register _,
+          ReplicatedCommand.ChangeConfiguration _,
           ReplicatedCommand.UpdateSettings _,
           ReplicatedCommand.Bootstrap _,
           ReplicatedCommand.Bootstrapped _,

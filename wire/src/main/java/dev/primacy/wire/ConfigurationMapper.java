@@ -1,0 +1,57 @@
+package dev.primacy.wire;
+
+import dev.primacy.api.v1.PostgresConfiguration.NamedValue;
+import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.cluster.PostgresConfiguration;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Converts a cluster's configuration to protobuf and back. */
+public final class ConfigurationMapper {
+  private ConfigurationMapper() {}
+
+  public static dev.primacy.api.v1.ClusterConfiguration write(ClusterConfiguration configuration) {
+    return dev.primacy.api.v1.ClusterConfiguration.newBuilder()
+        .setVersion(configuration.version())
+        .setPolicy(ValueMapper.write(configuration.policy()))
+        .setPostgres(write(configuration.postgres()))
+        .build();
+  }
+
+  public static ClusterConfiguration read(dev.primacy.api.v1.ClusterConfiguration configuration) {
+    return new ClusterConfiguration(
+        configuration.getVersion(),
+        ValueMapper.read(configuration.getPolicy()),
+        read(configuration.getPostgres()));
+  }
+
+  public static dev.primacy.api.v1.PostgresConfiguration write(PostgresConfiguration postgres) {
+    return dev.primacy.api.v1.PostgresConfiguration.newBuilder()
+        .addAllParameters(write(postgres.parameters()))
+        .addAllHba(postgres.hba())
+        .addAllIdent(postgres.ident())
+        .addAllInitdb(write(postgres.initdb()))
+        .build();
+  }
+
+  public static PostgresConfiguration read(dev.primacy.api.v1.PostgresConfiguration postgres) {
+    return new PostgresConfiguration(
+        read(postgres.getParametersList()),
+        postgres.getHbaList(),
+        postgres.getIdentList(),
+        read(postgres.getInitdbList()));
+  }
+
+  private static List<NamedValue> write(SortedMap<String, String> values) {
+    return values.entrySet().stream()
+        .map(e -> NamedValue.newBuilder().setName(e.getKey()).setValue(e.getValue()).build())
+        .toList();
+  }
+
+  private static SortedMap<String, String> read(List<NamedValue> values) {
+    SortedMap<String, String> byName = new TreeMap<>();
+    values.forEach(value -> byName.put(value.getName(), value.getValue()));
+    return byName;
+  }
+}
