@@ -53,7 +53,7 @@
 
 - name: Let the managers forget the node, as soon as no commit waits for it
   ansible.builtin.command:
-    cmd: "{{ primacy_command }} remove-node {{ primacy_name }} --cluster {{ primacy_cluster }}"
+    cmd: "{{ primacy_command }} remove-node {{ primacy_cluster }} {{ primacy_name }}"
     creates: /never
   environment: "{{ primacy_environment }}"
   register: primacy_removed

@@ -88,6 +88,11 @@ public final class TlsFiles {
     return new TlsFiles(found.get(0), directory.resolve(ROOTS), warnings);
   }
 
+  /** Opens the certificate in this file, with the roots beside it. */
+  public static TlsFiles open(Path file, Consumer<String> warnings) throws IOException {
+    return new TlsFiles(file, file.resolveSibling(ROOTS), warnings);
+  }
+
   private void requireSame(Loaded read, CertificateHolder expected) throws IOException {
     if (!read.holder().equals(expected)) {
       throw new IOException(

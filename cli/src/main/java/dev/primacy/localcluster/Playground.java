@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Starts and stops a playground: the local cluster, its discovery file and the test writer. */
@@ -22,7 +21,7 @@ public final class Playground {
 
   private final PlaygroundDiscoveryDirectory markers;
   private final boolean isKept;
-  private final Function<LocalClusterLayout.Spec, LocalCluster> preparation;
+  private final boolean isRehearsal;
   private final AtomicBoolean isStopping = new AtomicBoolean();
   // Guarded by this. So a cluster to be stopped is either complete or not begun yet.
   private Optional<LocalCluster> prepared = Optional.empty();
@@ -38,21 +37,18 @@ public final class Playground {
    * @param isKept whether its files stay when it is stopped
    */
   public Playground(PlaygroundDiscoveryDirectory markers, boolean isKept) {
-    this(markers, isKept, LocalCluster::prepare);
+    this(markers, isKept, false);
   }
 
-  private Playground(
-      PlaygroundDiscoveryDirectory markers,
-      boolean isKept,
-      Function<LocalClusterLayout.Spec, LocalCluster> preparation) {
+  private Playground(PlaygroundDiscoveryDirectory markers, boolean isKept, boolean isRehearsal) {
     this.markers = markers;
     this.isKept = isKept;
-    this.preparation = preparation;
+    this.isRehearsal = isRehearsal;
   }
 
   /** Returns a playground whose processes save start-up caches. */
   static Playground forLearning(PlaygroundDiscoveryDirectory markers) {
-    return new Playground(markers, false, LocalCluster::prepareToLearn);
+    return new Playground(markers, false, true);
   }
 
   /** Writes all files that the processes need, unless the playground is already being stopped. */
@@ -62,7 +58,8 @@ public final class Playground {
       if (isStopping()) {
         throw new CommandFailure(Exit.FAILED, "stopped before anything was started");
       }
-      LocalCluster cluster = preparation.apply(spec.get());
+      LocalCluster cluster =
+          isRehearsal ? LocalCluster.prepareToLearn(spec.get()) : LocalCluster.prepare(spec.get());
       prepared = Optional.of(cluster);
       return cluster;
     } finally {
@@ -131,7 +128,7 @@ public final class Playground {
                   new PlaygroundDiscoveryFile(
                       PlaygroundDiscoveryFile.Running.of(ProcessHandle.current()),
                       plan.directory(),
-                      plan.managerAddresses(),
+                      isRehearsal ? List.of() : plan.managerAddresses(),
                       plan.binDir(),
                       cluster.processes().all().stream()
                           .flatMap(child -> child.handle().stream())

@@ -53,6 +53,7 @@ public final class ManagerClient implements AutoCloseable {
   // The manager that answered last is asked first.
   private final List<Address> askingOrder;
   private Duration oneTry;
+  private Optional<String> defaultCluster = Optional.empty();
 
   private enum Kind {
     /** Changes nothing. */
@@ -93,6 +94,12 @@ public final class ManagerClient implements AutoCloseable {
     this.askingOrder = new ArrayList<>(addresses);
     this.oneTry = withinTimeout(FIRST_TRY);
     this.credentials = ConnectionSecurity.toManager(tls);
+  }
+
+  /** Sets the cluster that is meant if a command names none. */
+  public ManagerClient withDefaultCluster(Optional<String> cluster) {
+    defaultCluster = cluster;
+    return this;
   }
 
   public List<Address> addresses() {
@@ -208,9 +215,9 @@ public final class ManagerClient implements AutoCloseable {
         Kind.QUESTION);
   }
 
-  /** Returns the named cluster, or the only one if no name is given. */
+  /** Returns the named cluster, or else the default one, or else the only one. */
   public Topology cluster(Optional<String> name) {
-    List<Topology> clusters = topology(name.orElse("")).getClustersList();
+    List<Topology> clusters = topology(name.or(() -> defaultCluster).orElse("")).getClustersList();
     if (clusters.size() == 1) {
       return clusters.getFirst();
     }

@@ -38,6 +38,7 @@ final class CommandFactoryTest {
   void startManager() throws IOException {
     manager = FakeOperators.start();
     environment.put("PRIMACY_MANAGERS", manager.address());
+    environment.put("PRIMACY_CLIENT_FILE", "none");
     environment.put("PRIMACY_PLAYGROUNDS", home.toString());
   }
 
@@ -166,7 +167,7 @@ final class CommandFactoryTest {
   void reinitReplacesAStandbysDataAndMayBeRepeated() {
     assertThat(run("reinit", "n3", "--yes")).isZero();
     assertThat(manager.lastRequest()).isEqualTo("cluster: \"orders\" node: \"n3\"");
-    assertThat(run("reinit", "n3", "orders", "--yes")).isZero();
+    assertThat(run("reinit", "orders", "n3", "--yes")).isZero();
     assertThat(out())
         .isEqualTo(
             """
@@ -331,7 +332,7 @@ final class CommandFactoryTest {
           status --timeout 0            | --timeout must be 1 or more seconds
           cluster create Orders         | 'Orders' is not a valid cluster name
           cluster                       | primacy cluster create NAME
-          explain two                   | 'two'
+          explain orders two            | 'two'
           playground --nodes 0          | --nodes takes a number from 1 to 9
           """)
   void aMisuseIsUsageAndSaysWhatWasMeant(String line, String said) {

@@ -5,13 +5,12 @@ import dev.primacy.api.v1.ReinitNodeResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.FormattedCommand;
+import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.operatorclient.ManagerClient;
 import java.util.List;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** The {@code reinit} command: replaces a standby's data by a copy of the primary's. */
 @Command(
@@ -22,15 +21,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class ReinitCommand extends FormattedCommand {
 
-  @Parameters(index = "0", paramLabel = "NODE", description = "The standby.")
-  private String node = "";
-
-  @Parameters(
-      index = "1",
-      arity = "0..1",
-      paramLabel = "CLUSTER",
-      description = "The cluster's name. Needed only if there are several.")
-  private @Nullable String cluster;
+  @Mixin private final RemoteOptions.ClusterAndNode target = new RemoteOptions.ClusterAndNode();
 
   @Option(names = "--yes", description = "Do not ask for confirmation.")
   private boolean yes;
@@ -41,9 +32,10 @@ public final class ReinitCommand extends FormattedCommand {
 
   @Override
   public void run(ManagerClient managers) {
+    String node = target.node();
     ReinitNodeRequest request =
         ReinitNodeRequest.newBuilder()
-            .setCluster(managers.cluster(Optional.ofNullable(cluster)).getCluster())
+            .setCluster(target.clusterFrom(managers))
             .setNode(node)
             .build();
     ConfirmationPrompt.ask(context, yes, "Replace all data of %s by a copy?".formatted(node));
@@ -55,6 +47,6 @@ public final class ReinitCommand extends FormattedCommand {
     return (answer.getUnderWay()
             ? "%s: its data are already being replaced; to see the progress: primacy status"
             : "%s: its data will be replaced by a copy; to see the progress: primacy status")
-        .formatted(node);
+        .formatted(target.node());
   }
 }

@@ -4,13 +4,11 @@ import dev.primacy.api.v1.RemoveNodeRequest;
 import dev.primacy.api.v1.RemoveNodeResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.RemoteCommand;
+import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Mixin;
 
 /** The {@code remove-node} command: lets the managers forget a standby. */
 @Command(
@@ -21,14 +19,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class RemoveNodeCommand extends RemoteCommand {
 
-  @Parameters(paramLabel = "NODE", description = "The node's name.")
-  private String node = "";
-
-  @Option(
-      names = "--cluster",
-      paramLabel = "NAME",
-      description = "The cluster's name. Needed only if there are several.")
-  private @Nullable String cluster;
+  @Mixin private final RemoteOptions.ClusterAndNode target = new RemoteOptions.ClusterAndNode();
 
   RemoveNodeCommand(CommandContext context) {
     super(context);
@@ -36,7 +27,8 @@ public final class RemoveNodeCommand extends RemoteCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    String name = managers.cluster(Optional.ofNullable(cluster)).getCluster();
+    String name = target.clusterFrom(managers);
+    String node = target.node();
     RemoveNodeRequest request =
         RemoveNodeRequest.newBuilder().setCluster(name).setNode(node).build();
     RemoveNodeResponse answer = managers.change(o -> o.removeNode(request));

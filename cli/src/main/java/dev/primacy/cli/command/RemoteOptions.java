@@ -1,5 +1,7 @@
 package dev.primacy.cli.command;
 
+import dev.primacy.cli.config.ClientFile;
+import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.PlaygroundDiscoveryDirectory;
@@ -10,24 +12,38 @@ import dev.primacy.operatorclient.ManagerClient;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** The options shared by all commands that connect to a manager. */
 public final class RemoteOptions {
+
+  private static final String PLAYGROUND = "playground";
+
+  @Spec(Spec.Target.MIXEE)
+  private @Nullable CommandSpec command;
+
+  @Option(
+      names = {"-c", "--config"},
+      paramLabel = "FILE",
+      description =
+          "A client file, or a host's file. Default: PRIMACY_CLIENT_FILE, ~/.config/primacy/client.yaml, /etc/primacy/client.yaml, or /etc/primacy/primacy.yaml.")
+  private @Nullable Path file;
 
   @Option(
       names = "--managers",
       paramLabel = "HOST:PORT,...",
       description =
-          "The managers' gRPC addresses, tried in this order. Default: PRIMACY_MANAGERS, or else"
-              + " the newest running playground.")
+          "The managers' gRPC addresses, or the word playground. Default: PRIMACY_MANAGERS, the file, or the newest running playground.")
   private @Nullable String managers;
 
   @Option(
@@ -42,10 +58,11 @@ public final class RemoteOptions {
       paramLabel = "DIR",
       description =
           "The directory with your certificate (operator-NAME.pem, or client-NAME.pem for a pooler) and roots.pem. Default:"
-              + " PRIMACY_CERTIFICATES.")
+              + " PRIMACY_CERTIFICATES, or as the file says.")
   private @Nullable Path certificates;
 
   private final CommandContext shell;
+  private @Nullable Installation installation;
 
   public RemoteOptions(CommandContext shell) {
     this.shell = shell;
@@ -56,29 +73,49 @@ public final class RemoteOptions {
     if (timeout < 1) {
       throw new CommandFailure(Exit.USAGE, "--timeout must be 1 or more seconds");
     }
-    return new ManagerClient(addresses(), Duration.ofSeconds(timeout), certificate());
+    return new ManagerClient(addresses(), Duration.ofSeconds(timeout), certificate())
+        .withDefaultCluster(installation().cluster());
   }
 
-  /** Returns the operator's certificate; empty for managers without TLS, as in a playground. */
+  /** Returns this user's best certificate; empty for managers without TLS, as in a playground. */
   public Optional<TlsFiles> certificate() {
-    return certificate(CertificateRole.OPERATOR);
+    List<String> arguments =
+        command == null
+            ? List.of()
+            : command.positionalParameters().stream()
+                .flatMap(each -> each.stringValues().stream())
+                .toList();
+    return open(search -> search.best(arguments));
   }
 
   public Optional<TlsFiles> certificate(CertificateRole role) {
-    String variable = shell.environment().getOrDefault("PRIMACY_CERTIFICATES", "");
-    if (certificates == null && (variable.isBlank() || isForPlayground())) {
-      return Optional.empty();
-    }
+    return open(search -> search.of(role));
+  }
+
+  private interface CertificateChoice {
+    TlsFiles from(CertificateSearch search) throws IOException;
+  }
+
+  private Optional<TlsFiles> open(CertificateChoice choice) {
+    List<Path> directories =
+        Optional.ofNullable(certificates)
+            .or(() ->
+                variable("PRIMACY_CERTIFICATES")
+                    .filter(_ -> file == null && playground().isEmpty())
+                    .map(Path::of))
+            .map(directory -> List.of(directory))
+            .orElseGet(() -> installation().certificates());
     try {
-      return Optional.of(
-          TlsFiles.open(certificates == null ? Path.of(variable) : certificates, role, shell::say));
+      return directories.isEmpty()
+          ? Optional.empty()
+          : Optional.of(choice.from(new CertificateSearch(directories, shell::say)));
     } catch (IOException e) {
       throw new CommandFailure(Exit.CONFIGURATION, String.valueOf(e.getMessage()));
     }
   }
 
-  private boolean isForPlayground() {
-    return managers == null && shell.environment().getOrDefault("PRIMACY_MANAGERS", "").isBlank();
+  private Optional<String> variable(String name) {
+    return Optional.ofNullable(shell.environment().get(name)).filter(value -> !value.isBlank());
   }
 
   /** Returns the playground to which the managers belong, if they belong to one. */
@@ -89,28 +126,102 @@ public final class RemoteOptions {
         .findFirst();
   }
 
-  /** Returns the running playgrounds that the caller can find, newest first. */
+  /**
+   * Returns the running playgrounds that the caller can find, newest first. A rehearsal names no
+   * managers.
+   */
   List<PlaygroundDiscoveryFile> playgrounds() {
-    return PlaygroundDiscoveryDirectory.of(shell.environment()).running();
+    return PlaygroundDiscoveryDirectory.of(shell.environment()).running().stream()
+        .filter(each -> !each.managers().isEmpty())
+        .toList();
   }
 
   public List<Address> addresses() {
+    return installation().managers();
+  }
+
+  /** Whether a variable or a file leads commands to other managers than those of a playground. */
+  public boolean knowsOtherManagers() {
+    return variable("PRIMACY_MANAGERS")
+        .map(value -> !value.equals(PLAYGROUND))
+        .orElseGet(() -> !files().isEmpty());
+  }
+
+  /** Searches only once, so that a command which connects again stays with the same managers. */
+  private Installation installation() {
+    if (installation == null) {
+      installation = search();
+    }
+    return installation;
+  }
+
+  private Installation search() {
     if (managers != null) {
-      return parse("--managers", managers);
+      return named("--managers", managers);
     }
-    String variable = shell.environment().getOrDefault("PRIMACY_MANAGERS", "");
-    if (!variable.isBlank()) {
-      return parse("PRIMACY_MANAGERS", variable);
+    Optional<String> variable = variable("PRIMACY_MANAGERS");
+    if (file == null && variable.isPresent()) {
+      return named("PRIMACY_MANAGERS", variable.get());
     }
+    List<Path> files = files();
+    if (files.isEmpty()) {
+      return newestPlayground(
+          "the managers' addresses are missing: write `managers: [HOST:7400, ...]` into ~/.config/primacy/client.yaml,"
+              + " use --managers, or set PRIMACY_MANAGERS; to try Primacy out: primacy playground");
+    }
+    // A guess could move the primary of a real cluster, or show a healthy playground in an outage.
+    if (file == null && variable("PRIMACY_CLIENT_FILE").isEmpty() && !playgrounds().isEmpty()) {
+      throw new CommandFailure(
+          Exit.USAGE,
+          """
+          nothing was done: a playground is running, and %1$s names other managers. Say which you mean:
+            the playground:    export PRIMACY_MANAGERS=playground
+            the real managers: export PRIMACY_CLIENT_FILE=%1$s\
+          """
+              .formatted(files.getFirst()));
+    }
+    return Installation.describedBy(files, shell.environment());
+  }
+
+  private Installation named(String source, String text) {
+    if (text.equals(PLAYGROUND)) {
+      return newestPlayground(
+          source + " names the playground, but none is running; to start one: primacy playground");
+    }
+    List<Address> addresses = parse(source, text);
+    if (managers == null
+        && shell.isTerminal()
+        && playgrounds().stream().anyMatch(each -> !each.managers().containsAll(addresses))) {
+      shell.say(
+          "this command goes to %s (%s), not to the running playground".formatted(text, source));
+    }
+    return Installation.at(addresses, files(), shell.environment());
+  }
+
+  private Installation newestPlayground(String otherwise) {
     return playgrounds().stream()
         .findFirst()
-        .map(PlaygroundDiscoveryFile::managers)
-        .orElseThrow(() ->
-            new CommandFailure(
-                Exit.NO_MANAGER,
-                "the managers' addresses are missing, and no playground is running: use --managers"
-                    + " HOST:PORT,... or set PRIMACY_MANAGERS; to try Primacy out: primacy"
-                    + " playground"));
+        .map(playground -> new Installation(playground.managers(), List.of()))
+        .orElseThrow(() -> new CommandFailure(Exit.NO_MANAGER, otherwise));
+  }
+
+  private List<Path> files() {
+    if (file != null) {
+      return List.of(file);
+    }
+    return variable("PRIMACY_CLIENT_FILE")
+        .map(name -> name.equals("none") ? List.<Path>of() : List.of(Path.of(name)))
+        .orElseGet(() ->
+            ClientFile.usualPlaces(shell.environment()).stream()
+                .filter(RemoteOptions::isPresent)
+                .toList());
+  }
+
+  /** The host's file also counts if this user may not look into its directory. */
+  private static boolean isPresent(Path place) {
+    return place.equals(HostConfiguration.DEFAULT_FILE)
+        ? !Files.notExists(place)
+        : Files.exists(place);
   }
 
   private static List<Address> parse(String source, String text) {
@@ -148,6 +259,27 @@ public final class RemoteOptions {
     /** Returns the name, or else that of the only cluster. */
     public String nameFrom(ManagerClient managers) {
       return managers.cluster(name()).getCluster();
+    }
+  }
+
+  /** The parameters of commands that concern one node. */
+  public static final class ClusterAndNode {
+    @Parameters(
+        index = "0..1",
+        arity = "1..2",
+        paramLabel = "[CLUSTER] NODE",
+        hideParamSyntax = true,
+        description = "The node. Its cluster is needed only if there are several.")
+    private List<String> words = new ArrayList<>();
+
+    public String node() {
+      return words.getLast();
+    }
+
+    public String clusterFrom(ManagerClient managers) {
+      return managers
+          .cluster(words.size() == 1 ? Optional.empty() : Optional.of(words.getFirst()))
+          .getCluster();
     }
   }
 }

@@ -51,7 +51,7 @@ public final class HostConfiguration {
     return findings.sorted();
   }
 
-  private static <T> Result<T> result(Optional<T> settings, ConfigurationProblems findings) {
+  static <T> Result<T> result(Optional<T> settings, ConfigurationProblems findings) {
     return findings.isEmpty() && settings.isPresent()
         ? new Result.Good<>(settings.get())
         : new Result.Bad<>(findings.sorted());
@@ -71,7 +71,7 @@ public final class HostConfiguration {
                 new Section.ParseContext(findings, new EnvironmentOverrides(environment))));
   }
 
-  private static Optional<String> text(Path file, ConfigurationProblems findings) {
+  static Optional<String> text(Path file, ConfigurationProblems findings) {
     ConfigurationProblem.Place place = new ConfigurationProblem.Place(file.toString(), 0, 0);
     try {
       if (Files.isDirectory(file)) {

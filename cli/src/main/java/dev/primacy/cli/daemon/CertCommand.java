@@ -142,7 +142,8 @@ public final class CertCommand implements Runnable {
     private static String destination(CertificateHolder holder) {
       return switch (holder.role()) {
         case MANAGER, AGENT -> "its host, to the directory that `tls` names in primacy.yaml";
-        case OPERATOR -> "a directory of your own, and set PRIMACY_CERTIFICATES to this directory";
+        case OPERATOR ->
+            "a directory of your own, and name it as `certificates` in ~/.config/primacy/client.yaml";
         case CLIENT -> "the host of the application";
       };
     }

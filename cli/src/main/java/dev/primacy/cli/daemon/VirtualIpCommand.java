@@ -9,10 +9,10 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.io.IOException;
 import java.net.Inet4Address;
+import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The {@code virtual-ip} command. */
@@ -26,17 +26,15 @@ import picocli.CommandLine.Parameters;
     })
 public final class VirtualIpCommand implements Runnable {
   @Parameters(
-      paramLabel = "ADDRESS",
-      description = "An unused IPv4 address in the subnet of the nodes.")
-  private String address = "";
+      index = "0..1",
+      arity = "1..2",
+      paramLabel = "[CLUSTER] ADDRESS",
+      hideParamSyntax = true,
+      description =
+          "An unused IPv4 address in the subnet of the nodes. The cluster is needed only if this host has nodes of several.")
+  private List<String> words = new ArrayList<>();
 
   @Mixin private final ConfigOption config = new ConfigOption();
-
-  @Option(
-      names = "--cluster",
-      paramLabel = "NAME",
-      description = "The cluster, if this host has nodes of several.")
-  private String cluster = "";
 
   private final CommandContext context;
 
@@ -57,6 +55,7 @@ public final class VirtualIpCommand implements Runnable {
   }
 
   private Inet4Address address() {
+    String address = words.getLast();
     try {
       return Inet4Address.ofLiteral(address);
     } catch (IllegalArgumentException e) {
@@ -66,6 +65,8 @@ public final class VirtualIpCommand implements Runnable {
   }
 
   private AgentSettings node() {
+    String address = words.getLast();
+    String cluster = words.size() == 1 ? "" : words.getFirst();
     List<AgentSettings> all =
         DaemonCommand.settings(
             HostConfiguration.agents(config.file(), context.environment()), context);
@@ -76,7 +77,8 @@ public final class VirtualIpCommand implements Runnable {
     if (named.size() != 1) {
       throw new CommandFailure(
           Exit.USAGE,
-          "name one of these with --cluster: " + all.stream().map(AgentSettings::cluster).toList());
+          "name one of these clusters before the address: "
+              + all.stream().map(AgentSettings::cluster).toList());
     }
     Address listen = named.getFirst().postgres().listen();
     if (!listen.host().equals("0.0.0.0")) {

@@ -13,7 +13,6 @@ import dev.primacy.operatorclient.ManagerClient;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
@@ -27,19 +26,29 @@ import picocli.CommandLine.Parameters;
 public final class ExplainCommand extends FormattedCommand {
 
   @Parameters(
+      index = "0",
+      arity = "0..1",
+      paramLabel = "CLUSTER",
+      description = "The cluster's name. Needed only if there are several.")
+  private @Nullable String cluster;
+
+  @Parameters(
+      index = "1",
       arity = "0..1",
       paramLabel = "OPERATION",
       description = "The number that `primacy history` shows. Default: the last one.")
   private long operation;
 
-  @Option(
-      names = "--cluster",
-      paramLabel = "CLUSTER",
-      description = "The cluster's name. Needed only if there are several.")
-  private @Nullable String cluster;
-
   ExplainCommand(CommandContext context) {
     super(context);
+  }
+
+  @Override
+  public void checkArguments() {
+    if (operation == 0 && cluster != null && cluster.matches("[0-9]{1,18}")) {
+      operation = Long.parseLong(cluster);
+      cluster = null;
+    }
   }
 
   @Override

@@ -98,7 +98,7 @@ public final class StatusText {
     if (NEEDS_OPERATOR.contains(cluster.getWaiting())) {
       lines.add(
           "  writes probably fail until this is solved; to see what is missing:"
-              + " primacy explain --cluster "
+              + " primacy explain "
               + cluster.getName());
     }
     FailoverDelayText.of(cluster.getName(), cluster.getPrimary(), cluster.getFailoverBudget())

@@ -4,6 +4,7 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.output.FailoverDelayText;
 import dev.primacy.cli.output.PlaygroundView;
 import dev.primacy.cli.terminal.TerminalCapabilities;
@@ -215,10 +216,12 @@ public final class PlaygroundCommand implements Runnable {
     playground.stop(this::print);
   }
 
-  private static String program() {
+  /** Returns how to type a command so that it reaches this playground and no real cluster. */
+  private String program() {
     Path launcher = Path.of(System.getProperty("primacy.launcher", "primacy"));
     Path here = Path.of("").toAbsolutePath();
-    return here.equals(launcher.getParent()) ? "./primacy" : launcher.toString();
+    return (new RemoteOptions(context).knowsOtherManagers() ? "PRIMACY_MANAGERS=playground " : "")
+        + (here.equals(launcher.getParent()) ? "./primacy" : launcher.toString());
   }
 
   private void print(String line) {

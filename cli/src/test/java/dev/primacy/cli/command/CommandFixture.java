@@ -32,7 +32,7 @@ public abstract class CommandFixture {
         CommandContext.of(
             new PrintStream(out, true, StandardCharsets.UTF_8),
             new PrintStream(err, true, StandardCharsets.UTF_8),
-            Map.of("PRIMACY_MANAGERS", manager.address()),
+            Map.of("PRIMACY_MANAGERS", manager.address(), "PRIMACY_CLIENT_FILE", "none"),
             false);
     return Main.run(arguments, shell);
   }

@@ -39,7 +39,8 @@ final class ManagersCommandTest {
     err.reset();
     PrintStream standard = new PrintStream(out, true, StandardCharsets.UTF_8);
     PrintStream error = new PrintStream(err, true, StandardCharsets.UTF_8);
-    Map<String, String> environment = Map.of("PRIMACY_MANAGERS", manager.address());
+    Map<String, String> environment =
+        Map.of("PRIMACY_MANAGERS", manager.address(), "PRIMACY_CLIENT_FILE", "none");
     int exit =
         Main.run(line.split(" ", -1), CommandContext.of(standard, error, environment, false));
     return "%s%s(%d)".formatted(utf8(out), utf8(err), exit);

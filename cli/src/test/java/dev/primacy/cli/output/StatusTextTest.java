@@ -77,7 +77,7 @@ final class StatusTextTest {
             "  no standby is promoted, because no reachable node is known to hold every acknowledged"
                 + " commit",
             "  writes probably fail until this is solved; to see what is missing: primacy explain"
-                + " --cluster orders",
+                + " orders",
             "The managers communicate without TLS, as configured.");
   }
 

@@ -23,6 +23,8 @@ import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.manager.group.ManagerStatusMapper;
 import dev.primacy.manager.operator.PreflightWarnings.Inspected;
 import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.manager.rpc.CallerCheck;
+import dev.primacy.tls.CertificateRole;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.ClusterStatusMapper;
 import dev.primacy.wire.NodeStatusMapper;
@@ -58,8 +60,7 @@ public record StatusQueries(
         ManagerStatusMapper.of(settings, log.status(), peers)
             .setAnsweredBy(settings.id().name())
             .setInsecureNetwork(settings.isExposed());
-    for (Snapshot snapshot :
-        cluster.isEmpty() ? clusters.snapshots().values() : List.of(clusters.snapshot(cluster))) {
+    for (Snapshot snapshot : shown(cluster)) {
       ClusterId id = snapshot.view().state().id();
       response.addClusters(
           ClusterStatusMapper.of(snapshot.view(), snapshot.waiting(), agents.details(id))
@@ -67,8 +68,26 @@ public record StatusQueries(
               .addAllPoolers(poolers.status(id)));
       response.addAllCertificates(agents.certificates(id));
     }
-    lost().forEach((id, nodes) -> response.addLost(ClusterStatusMapper.lost(id, nodes)));
+    lost()
+        .forEach((id, nodes) -> {
+          if (cluster.isEmpty() || id.name().equals(cluster)) {
+            response.addLost(ClusterStatusMapper.lost(id, nodes));
+          }
+        });
     return response.build();
+  }
+
+  /**
+   * An agent's request always names its cluster. It sees the managers even if they lack that one.
+   */
+  private List<Snapshot> shown(String cluster) {
+    boolean isAgent =
+        CallerCheck.caller().filter(caller -> caller.role() == CertificateRole.AGENT).isPresent();
+    return cluster.isEmpty() || isAgent
+        ? clusters.snapshots().values().stream()
+            .filter(each -> cluster.isEmpty() || each.view().state().id().name().equals(cluster))
+            .toList()
+        : List.of(clusters.snapshot(cluster));
   }
 
   /** Also asks the agents what applications would lack on another primary, all clusters at once. */

@@ -19,6 +19,7 @@ import java.net.InetSocketAddress;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -59,16 +60,61 @@ public final class CallerCheck implements ServerInterceptor {
     } catch (SSLPeerUnverifiedException | CertificateException e) {
       return refuse(call, "the caller is unknown: " + e.getMessage());
     }
-    if (!CallRules.of(call.getMethodDescriptor()).allowed().contains(caller.role())) {
-      return refuse(call, "%s may not call %s".formatted(caller, method));
+    Set<CertificateRole> allowed = CallRules.of(call.getMethodDescriptor()).allowed();
+    boolean isForOperators = allowed.contains(CertificateRole.OPERATOR);
+    if (!allowed.contains(caller.role())) {
+      return refuse(
+          call,
+          isForOperators
+              ? ("nothing was done: %s needs an operator's certificate, and this is that of %s. Use sudo on a host that has"
+                      + " /etc/primacy/operator, or give yours with --certificates DIR")
+                  .formatted(call.getMethodDescriptor().getBareMethodName(), caller)
+              : "%s may not call %s".formatted(caller, method));
     }
     String name = caller.name() + " at " + host(call);
     ServerCall.Listener<Q> served =
         Contexts.interceptCall(Context.current().withValue(CALLER, caller), call, headers, next);
+    if (isForOperators && caller.role() == CertificateRole.AGENT) {
+      return withinOwnCluster(caller, call, served);
+    }
     return new SimpleForwardingServerCallListener<>(served) {
       @Override
       public void onMessage(Q message) {
-        super.onMessage(caller.role() == CertificateRole.OPERATOR ? named(message, name) : message);
+        super.onMessage(
+            caller.role() == CertificateRole.OPERATOR
+                ? with(message, "requested_by", name)
+                : message);
+      }
+    };
+  }
+
+  /** Keeps a host of one cluster from reading about the others. */
+  private <Q, A> ServerCall.Listener<Q> withinOwnCluster(
+      CertificateHolder agent, ServerCall<Q, A> call, ServerCall.Listener<Q> served) {
+    String own = agent.name().split("/", 2)[0];
+    return new SimpleForwardingServerCallListener<>(served) {
+      private boolean isRefused;
+
+      @Override
+      public void onMessage(Q message) {
+        Object named = RequestAudit.field((Message) message, "cluster").orElse("");
+        if (named.equals("") || named.equals(own)) {
+          super.onMessage(with(message, "cluster", own));
+        } else if (!isRefused) {
+          isRefused = true;
+          var _ =
+              refuse(
+                  call,
+                  "the certificate of %s reads only the cluster %s; for another one, use sudo or --certificates DIR"
+                      .formatted(agent, own));
+        }
+      }
+
+      @Override
+      public void onHalfClose() {
+        if (!isRefused) {
+          super.onHalfClose();
+        }
       }
     };
   }
@@ -90,13 +136,13 @@ public final class CallerCheck implements ServerInterceptor {
     return new ServerCall.Listener<>() {};
   }
 
-  /** Puts the name in the certificate, and the address, in place of what the request says. */
+  /** Puts what the certificate says in place of what the request says. */
   @SuppressWarnings("unchecked") // a message of the same type
-  private static <Q> Q named(Q request, String name) {
+  private static <Q> Q with(Q request, String name, String value) {
     if (request instanceof Message message) {
-      FieldDescriptor field = message.getDescriptorForType().findFieldByName("requested_by");
+      FieldDescriptor field = message.getDescriptorForType().findFieldByName(name);
       if (field != null) {
-        return (Q) message.toBuilder().setField(field, name).build();
+        return (Q) message.toBuilder().setField(field, value).build();
       }
     }
     return request;

@@ -124,7 +124,7 @@ final class RequestAudit implements ServerInterceptor {
         .orElseGet(() -> "answered" + arguments(answer));
   }
 
-  private static Optional<Object> field(Message message, String name) {
+  static Optional<Object> field(Message message, String name) {
     return Optional.ofNullable(message.getDescriptorForType().findFieldByName(name))
         .map(message::getField);
   }

@@ -1,6 +1,7 @@
 package dev.primacy.manager.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.primacy.api.ConnectionSecurity;
@@ -9,6 +10,8 @@ import dev.primacy.api.v1.AuditServiceGrpc;
 import dev.primacy.api.v1.HandOverRequest;
 import dev.primacy.api.v1.HandOverResponse;
 import dev.primacy.api.v1.HandoverServiceGrpc;
+import dev.primacy.api.v1.HistoryRequest;
+import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.ManagerServiceGrpc;
 import dev.primacy.api.v1.OperatorServiceGrpc;
 import dev.primacy.api.v1.PoolerServiceGrpc;
@@ -78,6 +81,13 @@ class CallerCheckTest {
           new PoolerServiceGrpc.PoolerServiceImplBase() {},
           new OperatorServiceGrpc.OperatorServiceImplBase() {
             @Override
+            public void history(HistoryRequest request, StreamObserver<HistoryResponse> answer) {
+              RequestRouter.answer(
+                  answer,
+                  () -> HistoryResponse.newBuilder().setCluster(request.getCluster()).build());
+            }
+
+            @Override
             public void switchover(
                 SwitchoverRequest request, StreamObserver<SwitchoverResponse> answer) {
               NAMES.add(request.getRequestedBy());
@@ -101,7 +111,7 @@ class CallerCheckTest {
     GRPC.setLevel(Level.OFF); // it prints a stack trace for each message that it cannot read
     TestCa ca = TestCa.create(directory);
     for (CertificateRole role : CertificateRole.values()) {
-      ca.issue(new CertificateHolder(role, "ada"), 1);
+      ca.issue(new CertificateHolder(role, role == CertificateRole.AGENT ? "orders/n1" : "ada"), 1);
     }
     server = new LoopbackServer(SERVICES, tls(CertificateRole.MANAGER));
     for (CertificateRole role : CertificateRole.values()) {
@@ -193,6 +203,19 @@ class CallerCheckTest {
     HandOverRequest other = HandOverRequest.newBuilder().setCluster("orders").setNode("n2").build();
     assertThat(catchThrowableOfType(StatusRuntimeException.class, () -> agent.handOver(other)))
         .hasMessageContaining("may not move the primary from orders/n2");
+  }
+
+  @Test
+  void anAgentReadsOnlyItsOwnCluster() {
+    var agent = OperatorServiceGrpc.newBlockingStub(CHANNELS.get(CertificateRole.AGENT));
+    HistoryRequest.Builder request = HistoryRequest.newBuilder();
+    assertThat(agent.history(request.build()).getCluster()).isEqualTo("orders");
+    assertThat(agent.history(request.setCluster("orders").build()).getCluster())
+        .isEqualTo("orders");
+    assertThatThrownBy(() -> agent.history(request.setCluster("wages").build()))
+        .hasMessageContaining("reads only the cluster orders");
+    assertThatThrownBy(() -> agent.switchover(SwitchoverRequest.getDefaultInstance()))
+        .hasMessageContaining("needs an operator's certificate");
   }
 
   @Test

@@ -51,13 +51,7 @@ class BadInputIT {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {
-        "status nope",
-        "dsn nope",
-        "history nope",
-        "topology nope",
-        "explain --cluster nope"
-      })
+      strings = {"status nope", "dsn nope", "history nope", "topology nope", "explain nope"})
   void nobodyIsInformedOfAClusterThatIsNotThere(String command) {
     Run run = Run.of(cluster, command.split(" "));
     assertThat(run.exit()).isEqualTo(1);

@@ -95,6 +95,7 @@ record Run(int exit, List<String> out, List<String> err) {
     Map<String, String> environment = new HashMap<>();
     environment.put("HOME", cluster.plan().directory().toString());
     environment.put("PRIMACY_MANAGERS", managers);
+    environment.put("PRIMACY_CLIENT_FILE", "none");
     if (cluster.plan().hasTls()) {
       environment.put("PRIMACY_CERTIFICATES", cluster.plan().tls().toString());
     }
@@ -123,6 +124,7 @@ record Run(int exit, List<String> out, List<String> err) {
     command.addAll(Arrays.asList(arguments));
     Map<String, String> whole = new HashMap<>(environment);
     whole.put("HOME", home.toString());
+    whole.putIfAbsent("PRIMACY_CLIENT_FILE", "none");
     whole.put("PRIMACY_BUILD", "never");
     return start(command, whole);
   }

@@ -1,0 +1,100 @@
+package dev.primacy.cli.config;
+
+import dev.primacy.core.id.Address;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * What a file tells the commands about an installation. It is a client file, or the configuration
+ * file of a host.
+ *
+ * @param certificates the directories in which to look for a certificate, the best one first; none
+ *     without TLS
+ * @param cluster the cluster of commands that name none
+ */
+public record ClientFile(
+    Path path, List<Address> managers, List<Path> certificates, Optional<String> cluster) {
+
+  /** Returns the places in which commands look for a file, in this order. */
+  public static List<Path> usualPlaces(Map<String, String> environment) {
+    String xdg = environment.getOrDefault("XDG_CONFIG_HOME", "");
+    Path own = xdg.isBlank() ? home(environment).resolve(".config") : Path.of(xdg);
+    Path host = HostConfiguration.DEFAULT_FILE;
+    return List.of(own.resolve("primacy/client.yaml"), host.resolveSibling("client.yaml"), host);
+  }
+
+  private static Path home(Map<String, String> environment) {
+    return Path.of(environment.getOrDefault("HOME", System.getProperty("user.home", "/")));
+  }
+
+  public static HostConfiguration.Result<ClientFile> read(
+      Path file, Map<String, String> environment) {
+    ConfigurationProblems findings = new ConfigurationProblems();
+    var reading = new Section.ParseContext(findings, new EnvironmentOverrides(Map.of()));
+    Optional<ClientFile> read =
+        HostConfiguration.text(file, findings)
+            .flatMap(text -> Yaml.file(file.toString(), text.isBlank() ? "{}" : text, findings))
+            .map(root -> Section.of(root, reading))
+            .map(top ->
+                describesHost(top) ? ofHost(file, top) : ofClient(file, top, home(environment)));
+    if (read.isPresent() && read.get().managers().isEmpty()) {
+      findings.add(
+          new ConfigurationProblem.Place(file.toString(), 0, 0),
+          "managers",
+          "is missing",
+          "list their gRPC addresses, as in managers: [pg1:7400, pg2:7400, pg3:7400]");
+    }
+    return HostConfiguration.result(read, findings);
+  }
+
+  private static boolean describesHost(Section top) {
+    return Stream.of("manager", "agent", "agents").anyMatch(top.names()::contains);
+  }
+
+  private static ClientFile ofClient(Path file, Section top, Path home) {
+    List<Address> managers = top.list("managers", SettingType.ADDRESS);
+    Optional<Path> certificates =
+        value(top, "certificates", SettingType.TEXT)
+            .map(text ->
+                text.startsWith("~/")
+                    ? home.resolve(text.substring(2))
+                    : file.resolveSibling(text));
+    Optional<String> cluster = value(top, "cluster", SettingType.NAME);
+    top.reportUnknown();
+    return new ClientFile(file, managers, certificates.stream().toList(), cluster);
+  }
+
+  /** Reads only the keys that it needs, so that a mistake in another one stops no command. */
+  private static ClientFile ofHost(Path file, Section top) {
+    List<Section> agents =
+        Stream.concat(top.section("agent").stream(), top.sections("agents").stream()).toList();
+    List<Address> managers =
+        Stream.concat(
+                agents.stream()
+                    .flatMap(agent -> agent.list("managers", SettingType.ADDRESS).stream()),
+                top.section("manager").stream()
+                    .flatMap(manager -> manager.sections("peers").stream())
+                    .map(peer -> peer.required("api", SettingType.ADDRESS)))
+            .distinct()
+            .toList();
+    List<String> clusters =
+        agents.stream()
+            .map(agent -> agent.required("cluster", SettingType.NAME))
+            .distinct()
+            .toList();
+    return new ClientFile(
+        file,
+        managers,
+        value(top, "tls", SettingType.PATH)
+            .map(tls -> List.of(file.resolveSibling("operator"), tls))
+            .orElse(List.of()),
+        clusters.size() == 1 ? Optional.of(clusters.getFirst()) : Optional.empty());
+  }
+
+  private static <T> Optional<T> value(Section section, String key, SettingType<T> type) {
+    return section.has(key) ? Optional.of(section.required(key, type)) : Optional.empty();
+  }
+}
