@@ -126,6 +126,11 @@ public final class ProgramRunner {
         .start();
   }
 
+  /** Runs a program that talks to the user, for as long as it takes, and returns its exit code. */
+  public int runOnTerminal() throws IOException {
+    return builder.redirectErrorStream(false).inheritIO().start().onExit().join().exitValue();
+  }
+
   /** Runs a command with a short input in the root directory. One that cannot start has failed. */
   public static Ended run(List<String> command, String input, Duration limit) {
     ProgramRunner program = new ProgramRunner(command).inRootDirectory();

@@ -13,6 +13,7 @@ import dev.primacy.cli.daemon.CheckConfigCommand;
 import dev.primacy.cli.daemon.ManagerCommand;
 import dev.primacy.cli.daemon.PoolerCommand;
 import dev.primacy.cli.daemon.VirtualIpCommand;
+import dev.primacy.cli.document.ConfigCommand;
 import dev.primacy.cli.inspect.CheckCommand;
 import dev.primacy.cli.inspect.DsnCommand;
 import dev.primacy.cli.inspect.ExplainCommand;
@@ -57,6 +58,7 @@ final class RootCommand implements Runnable {
           VirtualIpCommand.class,
           RehearseCommand.class,
           ClusterCommand.class,
+          ConfigCommand.class,
           StatusCommand.class,
           CheckCommand.class,
           CheckConfigCommand.class,

@@ -1,6 +1,7 @@
 package dev.primacy.localcluster;
 
 import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.ConfigurationSetting;
 import dev.primacy.api.v1.CreateClusterRequest;
 import dev.primacy.api.v1.ExplainRequest;
 import dev.primacy.api.v1.ExplainResponse;
@@ -17,6 +18,7 @@ import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.core.document.ConfigurationKeys;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
@@ -364,13 +366,21 @@ public final class LocalCluster implements AutoCloseable {
         && failed.stream().allMatch(finding -> COMING.contains(finding.getCheck()));
   }
 
+  private static ConfigurationSetting setting(String key, Object value) {
+    return ConfigurationSetting.newBuilder().setKey(key).addValues(value.toString()).build();
+  }
+
   private void create() {
     CreateClusterRequest.Builder request =
         CreateClusterRequest.newBuilder()
             .setCluster(plan.cluster().name())
-            .setMaxFailovers(plan.maxFailovers());
+            .addSettings(setting(ConfigurationKeys.MAX_IN_A_ROW, plan.maxFailovers()));
     if (plan.isAsync()) {
-      request.setAsync(true).setMaxDataLossBytes(MOST_LOST_BYTES).setLeaseWithoutWatchdog(true);
+      request
+          .addSettings(setting(ConfigurationKeys.STANDBYS, 0))
+          .addSettings(setting(ConfigurationKeys.MAX_DATA_LOSS, MOST_LOST_BYTES))
+          .addSettings(setting(ConfigurationKeys.ON_MANAGERS_LOST, "stop"))
+          .addSettings(setting(ConfigurationKeys.LEASE_WITHOUT_WATCHDOG, "accepted"));
     }
     try (ManagerClient patient =
         new ManagerClient(plan.managerAddresses(), LEADER_AGREED, plan.certificate())) {

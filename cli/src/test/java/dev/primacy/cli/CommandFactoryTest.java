@@ -13,7 +13,6 @@ import java.io.PrintStream;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -180,65 +179,6 @@ final class CommandFactoryTest {
   void reinitWithoutConsentDoesNothing() {
     assertThat(run("reinit", "n3")).isEqualTo(2);
     assertThat(err()).contains("needs --yes");
-  }
-
-  @Test
-  void aClusterMayHaveABudgetOfItsOwn() {
-    assertThat(run("cluster", "create", "invoices", "--max-failovers", "2")).isZero();
-    assertThat(manager.lastRequest()).isEqualTo("cluster: \"invoices\" max_failovers: 2");
-    assertThat(run("cluster", "create", "invoices", "--max-failovers", "0")).isEqualTo(2);
-  }
-
-  @Test
-  void anIsolationLimitThatManagersCannotKeepUpWithIsRefused() {
-    assertThat(run("cluster", "create", "invoices", "--isolation-limit", "0")).isZero();
-    assertThat(run("cluster", "create", "invoices", "--isolation-limit", "5")).isZero();
-    assertThat(run("cluster", "create", "invoices", "--isolation-limit", "4")).isEqualTo(2);
-    assertThat(run("cluster", "create", "invoices", "--isolation-limit", "-5")).isEqualTo(2);
-  }
-
-  @Test
-  void clusterCreateSaysWhatWasMade() {
-    assertThat(run("cluster", "create", "invoices", "--async")).isZero();
-    assertThat(manager.lastRequest()).isEqualTo("cluster: \"invoices\" async: true");
-    assertThat(run("cluster", "create", "invoices", "--async", "--max-data-loss", "4096")).isZero();
-    assertThat(manager.lastRequest())
-        .isEqualTo("cluster: \"invoices\" async: true max_data_loss_bytes: 4096");
-    assertThat(run("cluster", "create", "invoices", "--max-data-loss", "4096")).isEqualTo(2);
-    assertThat(
-            run(
-                "cluster",
-                "create",
-                "invoices",
-                "--async",
-                "--max-data-loss",
-                "4096",
-                "--on-managers-lost",
-                "stop",
-                "--lease-without-watchdog",
-                "accepted"))
-        .isZero();
-    assertThat(manager.lastRequest())
-        .isEqualTo(
-            "cluster: \"invoices\" async: true max_data_loss_bytes: 4096 lease_without_watchdog: true");
-    assertThat(out()).startsWith("cluster invoices is created: commits wait for no standby");
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "--async --on-managers-lost stop",
-        "--async --lease-without-watchdog accepted",
-        "--async --on-managers-lost stop --lease-without-watchdog yes",
-        "--on-managers-lost stop --lease-without-watchdog accepted"
-      })
-  void aLeaseIsAskedForWithAllThatBelongsToIt(String options) {
-    List<String> words = new ArrayList<>(List.of("cluster", "create", "invoices"));
-    words.addAll(List.of(options.split(" ")));
-    assertThat(run(words.toArray(String[]::new))).isEqualTo(2);
-    assertThat(err())
-        .startsWith("primacy: --on-managers-lost stop and --lease-without-watchdog accepted must")
-        .hasLineCount(1);
   }
 
   @Test

@@ -1,8 +1,10 @@
 package dev.primacy.wire;
 
+import dev.primacy.api.v1.ConfigurationSetting;
 import dev.primacy.api.v1.PostgresConfiguration.NamedValue;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.PostgresConfiguration;
+import dev.primacy.core.document.Setting;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -41,6 +43,23 @@ public final class ConfigurationMapper {
         postgres.getHbaList(),
         postgres.getIdentList(),
         read(postgres.getInitdbList()));
+  }
+
+  public static List<ConfigurationSetting> writeSettings(List<Setting> settings) {
+    return settings.stream()
+        .map(s ->
+            ConfigurationSetting.newBuilder()
+                .setKey(s.key())
+                .addAllValues(s.values())
+                .setPlace(s.place())
+                .build())
+        .toList();
+  }
+
+  public static List<Setting> readSettings(List<ConfigurationSetting> settings) {
+    return settings.stream()
+        .map(s -> new Setting(s.getKey(), s.getValuesList(), s.getPlace()))
+        .toList();
   }
 
   private static List<NamedValue> write(SortedMap<String, String> values) {

@@ -9,17 +9,22 @@ import dev.primacy.api.v1.Policy;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.FormattedCommand;
+import dev.primacy.cli.document.DocumentReader;
 import dev.primacy.cli.terminal.Amounts;
+import dev.primacy.core.document.Setting;
 import dev.primacy.core.id.Names;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Unmatched;
 
 /** The commands that create and delete a cluster. */
 @Command(
@@ -45,73 +50,42 @@ public final class ClusterCommand implements Runnable {
       })
   static final class Create extends FormattedCommand {
 
+    private static final Map<String, String> KEY_FOR_OPTION =
+        Map.of(
+            "--async",
+            "synchronous.standbys=0",
+            "--max-data-loss",
+            "failover.max_data_loss=SIZE",
+            "--on-managers-lost",
+            "failover.on_managers_lost=keep|stop",
+            "--lease-without-watchdog",
+            "failover.lease_without_watchdog=accepted",
+            "--isolation-limit",
+            "failover.isolation_limit=TIME",
+            "--max-failovers",
+            "failover.max_in_a_row=N");
+
     @Parameters(
+        index = "0",
         paramLabel = "NAME",
         description = "The cluster's name, of the form " + Names.GRAMMAR + ".")
     private String name = "";
 
-    @Option(
-        names = "--async",
-        description = "Commits wait for no standby, so a failover may lose some of them.")
-    private boolean async;
+    @Parameters(
+        index = "1..*",
+        paramLabel = "KEY=VALUE",
+        description =
+            "Keys of the configuration, such as failover.delay=10s. They override the file.")
+    private List<String> assignments = new ArrayList<>();
 
     @Option(
-        names = "--max-data-loss",
-        paramLabel = "BYTES",
-        defaultValue = "0",
-        description = {
-          "With --async: how many bytes of the primary's WAL an automatic failover may lose.",
-          "If it would lose more, the cluster waits for an operator. Default: ${DEFAULT-VALUE}."
-        })
-    private long maxDataLoss;
+        names = {"-f", "--file"},
+        paramLabel = "FILE",
+        description = "The configuration as YAML, as for config apply; - for standard input.")
+    private @Nullable String file;
 
-    @Option(
-        names = "--on-managers-lost",
-        paramLabel = "keep|stop",
-        defaultValue = "keep",
-        description = {
-          "With --async: what the primary does after 5 s without an answer from any manager.",
-          "keep: it continues. If its host is silent, there is no automatic failover.",
-          "stop: it stops. If its host is silent, a standby takes over automatically.",
-          "Default: ${DEFAULT-VALUE}."
-        })
-    private OnManagersLost onManagersLost = OnManagersLost.keep;
-
-    @Option(
-        names = "--lease-without-watchdog",
-        paramLabel = "accepted",
-        description = {
-          "Required with --on-managers-lost stop. Write 'accepted' to accept this risk: if the"
-              + " agent dies or freezes, no watchdog stops the primary."
-        })
-    private String leaseWithoutWatchdog = "";
-
-    @Option(
-        names = "--isolation-limit",
-        paramLabel = "SECONDS",
-        description = {
-          "How long a primary still serves reads while it reaches neither a manager nor enough"
-              + " standbys to acknowledge a commit. Then it stops, because it may have been"
-              + " replaced.",
-          "At least 5; 0: it never stops. Default: 30."
-        })
-    private @Nullable Integer isolationLimit;
-
-    @Option(
-        names = "--max-failovers",
-        paramLabel = "N",
-        description = {
-          "How many automatic failovers in a row happen at once. After that, a failed primary"
-              + " gets up to a minute to come back.",
-          "A primary that lasts for 10 minutes resets the count. Default: 5."
-        })
-    private @Nullable Integer maxFailovers;
-
-    /** What a primary without synchronous standbys does when no manager answers. */
-    enum OnManagersLost {
-      keep,
-      stop
-    }
+    // Options that an operator may try instead of a key.
+    @Unmatched private List<String> unknownOptions = new ArrayList<>();
 
     Create(CommandContext context) {
       super(context);
@@ -119,41 +93,29 @@ public final class ClusterCommand implements Runnable {
 
     @Override
     public void checkArguments() {
+      if (!unknownOptions.isEmpty()) {
+        String option = unknownOptions.getFirst().replaceFirst("=.*", "");
+        throw new CommandFailure(
+            Exit.USAGE,
+            "there is no option %s; write: primacy cluster create NAME %s"
+                .formatted(
+                    option, KEY_FOR_OPTION.getOrDefault(option, "[--file FILE] [KEY=VALUE...]")));
+      }
       if (!Names.isName(name)) {
         throw new CommandFailure(
             Exit.USAGE,
             "'%s' is not a valid cluster name; write one of the form %s"
                 .formatted(name, Names.GRAMMAR));
       }
-      if (maxDataLoss < 0 || (maxDataLoss > 0 && !async)) {
-        throw new CommandFailure(
-            Exit.USAGE,
-            "--max-data-loss must be 0 or more bytes, and needs --async: otherwise nothing is"
-                + " lost");
-      }
-      if (maxFailovers != null && maxFailovers < 1) {
-        throw new CommandFailure(Exit.USAGE, "--max-failovers must be 1 or more");
-      }
-      boolean stops = onManagersLost == OnManagersLost.stop;
-      if (stops != leaseWithoutWatchdog.equals("accepted") || (stops && !async)) {
-        throw new CommandFailure(
-            Exit.USAGE,
-            "--on-managers-lost stop and --lease-without-watchdog accepted must be used together,"
-                + " and only with --async");
-      }
-      if (stops && maxDataLoss == 0) {
-        throw new CommandFailure(
-            Exit.USAGE,
-            "--on-managers-lost stop needs --max-data-loss BYTES above 0: the primary may have"
-                + " written WAL that no manager has seen, so with 0 no standby could ever take"
-                + " over");
-      }
-      long shortest = dev.primacy.core.cluster.Policy.SHORTEST_ISOLATION_LIMIT.toSeconds();
-      if (isolationLimit != null && isolationLimit != 0 && isolationLimit < shortest) {
-        throw new CommandFailure(
-            Exit.USAGE,
-            "--isolation-limit must be at least %d seconds, or 0 for no limit".formatted(shortest));
-      }
+    }
+
+    private List<Setting> settings() {
+      List<Setting> given = DocumentReader.arguments(assignments);
+      List<Setting> all =
+          new ArrayList<>(file == null ? List.of() : DocumentReader.file(file).settings());
+      given.forEach(setting -> all.removeIf(other -> other.key().equals(setting.key())));
+      all.addAll(given);
+      return all;
     }
 
     @Override
@@ -161,13 +123,7 @@ public final class ClusterCommand implements Runnable {
       CreateClusterRequest.Builder request =
           CreateClusterRequest.newBuilder()
               .setCluster(name)
-              .setAsync(async)
-              .setMaxDataLossBytes(maxDataLoss)
-              .setLeaseWithoutWatchdog(onManagersLost == OnManagersLost.stop)
-              .setMaxFailovers(maxFailovers == null ? 0 : maxFailovers);
-      if (isolationLimit != null) {
-        request.setIsolationLimitMillis(Duration.ofSeconds(isolationLimit).toMillis());
-      }
+              .addAllSettings(DocumentReader.forRequest(settings()));
       CreateClusterResponse created = managers.change(o -> o.createCluster(request.build()));
       print(created, () -> List.of(sentence(created)));
     }
@@ -179,7 +135,8 @@ public final class ClusterCommand implements Runnable {
               ? "commits wait for no standby, and an automatic failover may lose up to %d bytes"
                       .formatted(policy.getLossBoundBytes())
                   + lease(policy)
-              : "each commit waits for %d synchronous standby".formatted(policy.getRequired())
+              : "each commit waits for %d synchronous standby%s"
+                      .formatted(policy.getRequired(), policy.getRequired() == 1 ? "" : "s")
                   + degrade(policy);
       return "cluster %s is created: %s. Now start its agents: primacy agent"
           .formatted(created.getCluster(), rule);

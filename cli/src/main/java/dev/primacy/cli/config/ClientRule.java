@@ -1,5 +1,6 @@
 package dev.primacy.cli.config;
 
+import dev.primacy.core.document.SpellingSuggestion;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;

@@ -1,5 +1,6 @@
 package dev.primacy.cli.config;
 
+import dev.primacy.core.document.SpellingSuggestion;
 import dev.primacy.postgres.config.ParameterCheck;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
 package dev.primacy.cli.config;
 
+import dev.primacy.core.document.SpellingSuggestion;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -20,13 +20,16 @@ import dev.primacy.core.id.Names;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
+import dev.primacy.os.Deadline;
 import dev.primacy.os.WallClock;
 import io.grpc.StatusRuntimeException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
@@ -114,6 +117,19 @@ public final class ReplicatedClusters {
       throw new ChangedMeanwhileException();
     }
     return seen.generation().numberOf(applied.index());
+  }
+
+  /**
+   * Waits a moment until {@link #view} shows a change that was made to the state {@code seen}. The
+   * control thread publishes it a little after the log has applied it.
+   */
+  public void awaitNewerThan(ClusterState seen) {
+    Deadline deadline = Deadline.in(Duration.ofSeconds(COMMIT_SECONDS));
+    while (!deadline.hasPassed()
+        && snapshots().get(seen.id()) instanceof Snapshot now
+        && now.view().state().revision() == seen.revision()) {
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
+    }
   }
 
   /** Writes a change to the log, and waits until it is applied. */

@@ -5,16 +5,17 @@ import dev.primacy.api.Refusal.Reason;
 import dev.primacy.api.v1.CreateClusterRequest;
 import dev.primacy.api.v1.CreateClusterResponse;
 import dev.primacy.core.cluster.AllClusters;
+import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.Entry;
-import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.cluster.Policy.Budget;
+import dev.primacy.core.document.ConfigurationDiff;
+import dev.primacy.core.document.ConfigurationEdit;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Names;
 import dev.primacy.manager.agents.AgentStreams;
 import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.ValueMapper;
-import java.time.Duration;
-import java.util.Optional;
+import java.util.List;
 
 /** Handles requests to create a cluster. */
 record CreateClusterHandler(ReplicatedClusters clusters, AgentStreams agents) {
@@ -27,7 +28,7 @@ record CreateClusterHandler(ReplicatedClusters clusters, AgentStreams agents) {
                   .formatted(request.getCluster(), Names.GRAMMAR))
           .toException();
     }
-    Policy policy = policy(request);
+    ClusterConfiguration first = configuration(request);
     ClusterId id = new ClusterId(request.getCluster());
     if (agents.lost().containsKey(id)) {
       throw Refusal.of(
@@ -37,42 +38,27 @@ record CreateClusterHandler(ReplicatedClusters clusters, AgentStreams agents) {
                   + " it: primacy managers recover; or give the new cluster another name")
           .toException();
     }
-    var applied = clusters.commit(new Entry.Change.CreateCluster(id, policy));
+    var applied = clusters.commit(new Entry.Change.CreateCluster(id, first));
     if (applied.result() != AllClusters.Outcome.DONE) {
       throw Refusal.of(
               Reason.NAME_TAKEN, "there is already a cluster '" + id + "'; choose another name")
           .toException();
     }
+    String changes = new ConfigurationDiff(ClusterConfiguration.DEFAULT, first).summary();
     return CreateClusterResponse.newBuilder()
         .setCluster(id.name())
         .setRevision(applied.index())
-        .setPolicy(ValueMapper.write(policy))
+        .setPolicy(ValueMapper.write(first.policy()))
+        .setSummary("created" + (changes.isEmpty() ? "" : ": " + changes))
         .build();
   }
 
-  private static Policy policy(CreateClusterRequest request) {
-    Policy policy = durability(request);
-    if (!request.hasIsolationLimitMillis()) {
-      return policy;
-    }
-    Duration limit = Duration.ofMillis(request.getIsolationLimitMillis());
-    if (!limit.isZero() && limit.compareTo(Policy.SHORTEST_ISOLATION_LIMIT) < 0) {
-      throw Refusal.of(
-              Reason.BAD_MESSAGE,
-              "an isolation limit of %d ms is too short: give 0 for none, or at least %d ms"
-                  .formatted(limit.toMillis(), Policy.SHORTEST_ISOLATION_LIMIT.toMillis()))
-          .toException();
-    }
-    return policy.withIsolationLimit(Optional.of(limit).filter(Duration::isPositive));
-  }
-
-  private static Policy durability(CreateClusterRequest request) {
-    int failovers = request.getMaxFailovers();
-    Budget budget = failovers > 0 ? new Budget(failovers, Budget.DEFAULT.calm()) : Budget.DEFAULT;
-    if (!request.getAsync()) {
-      return Policy.QUORUM.withBudget(budget);
-    }
-    Policy async = Policy.ASYNC.withBudget(budget).withLossBound(request.getMaxDataLossBytes());
-    return request.getLeaseWithoutWatchdog() ? async.withLease(Policy.Lease.DEFAULT) : async;
+  private static ClusterConfiguration configuration(CreateClusterRequest request) {
+    var edit =
+        new ConfigurationEdit(
+            ConfigurationMapper.readSettings(request.getSettingsList()), List.of(), true);
+    ClusterConfiguration edited =
+        ConfigurationHandler.valid(edit.applyTo(ClusterConfiguration.DEFAULT, false));
+    return new ClusterConfiguration(1, edited.policy(), edited.postgres());
   }
 }

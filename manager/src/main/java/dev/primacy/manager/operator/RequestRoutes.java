@@ -2,11 +2,13 @@ package dev.primacy.manager.operator;
 
 import static dev.primacy.api.v1.AuditServiceGrpc.getRecordMethod;
 import static dev.primacy.api.v1.HandoverServiceGrpc.getHandOverMethod;
+import static dev.primacy.api.v1.OperatorServiceGrpc.getChangeConfigurationMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getConnectedAgentsMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getCreateClusterMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getDeleteClusterMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getExplainMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getFailoverMethod;
+import static dev.primacy.api.v1.OperatorServiceGrpc.getGetConfigurationMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getHistoryMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getReinitNodeMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getRemoveNodeMethod;
@@ -76,6 +78,9 @@ public record RequestRoutes(
     router.add(getExplainMethod(), queries::explain);
     router.add(getHistoryMethod(), request -> queries.history(request.getCluster()));
     router.add(getCreateClusterMethod(), new CreateClusterHandler(clusters, agents)::handle);
+    var configuration = new ConfigurationHandler(clusters);
+    router.add(getGetConfigurationMethod(), configuration::get);
+    router.add(getChangeConfigurationMethod(), configuration::change);
     router.add(getDeleteClusterMethod(), deletion::handle);
     router.add(getConnectedAgentsMethod(), deletion::connectedAgents);
     router.add(getSwitchoverMethod(), switchover::handle);

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 final class RequestAudit implements ServerInterceptor {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(RequestAudit.class);
-  private static final int LONGEST_TEXT = 300;
+  private static final int LONGEST_TEXT = 2000;
   private static final String UNKNOWN = "outcome unknown: ";
 
   private final Consumer<RequestRecord> history;
@@ -121,6 +121,7 @@ final class RequestAudit implements ServerInterceptor {
   private static String outcome(Message answer) {
     return field(answer, "operation")
         .map(number -> number.equals(0L) ? "nothing was begun" : "begun as operation " + number)
+        .or(() -> field(answer, "summary").map(Object::toString))
         .orElseGet(() -> "answered" + arguments(answer));
   }
 
@@ -139,6 +140,7 @@ final class RequestAudit implements ServerInterceptor {
   }
 
   private static String brief(String text) {
-    return text.substring(0, Math.min(text.length(), LONGEST_TEXT));
+    String line = text.replaceAll("\\n *", " ");
+    return line.length() <= LONGEST_TEXT ? line : line.substring(0, LONGEST_TEXT) + "...";
   }
 }

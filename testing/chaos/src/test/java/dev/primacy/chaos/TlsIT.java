@@ -93,7 +93,7 @@ class TlsIT {
         .atMost(RealCluster.SOON)
         .untilAsserted(() ->
             assertThat(String.join("\n", Run.of(cluster, "history").out()))
-                .containsPattern("operator local at 127.0.0.1 +CreateCluster.* answered")
+                .containsPattern("operator local at 127.0.0.1 +CreateCluster.* created")
                 .containsPattern("RemoveNode node=n. +refused: .* it is the primary"));
   }
 

@@ -1,4 +1,4 @@
-package dev.primacy.cli.config;
+package dev.primacy.core.document;
 
 import java.util.Collection;
 import java.util.Comparator;

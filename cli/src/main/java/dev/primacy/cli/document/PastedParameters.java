@@ -1,0 +1,52 @@
+package dev.primacy.cli.document;
+
+import dev.primacy.core.document.ConfigurationKeys;
+import dev.primacy.core.document.Setting;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Reads lines in the syntax of {@code postgresql.conf}. */
+final class PastedParameters {
+
+  private static final String QUOTED = "'(?:[^'\\\\]|\\\\.|'')*+'";
+  private static final Pattern LINE =
+      Pattern.compile("([\\w.]++)\\s*+=?+\\s*+(" + QUOTED + "|[^\\s#'=]++)\\s*+(?:#.*)?");
+  private static final Pattern ESCAPE = Pattern.compile("''|\\\\[0-3]?[0-7]{1,2}|\\\\.");
+
+  private PastedParameters() {}
+
+  /** As in PostgreSQL, the last line for a parameter counts. */
+  static List<Setting> read(List<Setting> lines) {
+    Map<String, Setting> byKey = new LinkedHashMap<>();
+    for (Setting line : lines) {
+      Matcher parts = LINE.matcher(line.values().getFirst());
+      if (!parts.matches()) {
+        throw DocumentReader.mistake(
+            line.problem("this is not a line of postgresql.conf; write name = 'value'"));
+      }
+      Setting parameter =
+          new Setting(
+              ConfigurationKeys.PARAMETERS + parts.group(1),
+              List.of(unquoted(parts.group(2))),
+              line.place());
+      byKey.put(parameter.key(), parameter);
+    }
+    return List.copyOf(byKey.values());
+  }
+
+  /** Returns what a value in single quotes stands for, and any other value as it is. */
+  static String unquoted(String value) {
+    return value.matches(QUOTED)
+        ? ESCAPE
+            .matcher(value.substring(1, value.length() - 1))
+            .replaceAll(escape -> Matcher.quoteReplacement(unescaped(escape.group())))
+        : value;
+  }
+
+  private static String unescaped(String escape) {
+    return escape.matches("\\\\([bfnrt]|[0-7]+)") ? escape.translateEscapes() : escape.substring(1);
+  }
+}

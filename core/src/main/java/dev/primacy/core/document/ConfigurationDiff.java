@@ -1,0 +1,105 @@
+package dev.primacy.core.document;
+
+import static dev.primacy.core.document.ConfigurationKeys.HBA;
+
+import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.units.Units;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BinaryOperator;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** What differs between two configurations, and what that puts at risk. */
+public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguration after) {
+
+  private static final String HIDDEN = "(hidden)";
+  // Nothing is known about the parameters of extensions, which have a dot in their names.
+  private static final Pattern MAY_HOLD_SECRET =
+      Pattern.compile("parameters\\..*(command|conninfo|\\.).*");
+  private static final Pattern HARMLESS =
+      Pattern.compile("on|off|true|false|[0-9]{1,5}(ms|s|min|[kMG]B)?|");
+  private static final Pattern LOGIN_OPTIONS = Pattern.compile("([=#]).*");
+
+  /** The old values after "- " and the new ones after "+ ", each with its key. */
+  public List<String> lines() {
+    return describe((_, value) -> value.isEmpty() ? "''" : value);
+  }
+
+  /** The same in one line and without anything that may be a password, for logs and the history. */
+  public String summary() {
+    return String.join("; ", describe(ConfigurationDiff::withoutSecret));
+  }
+
+  private static String withoutSecret(String key, String value) {
+    if (key.equals(HBA)) {
+      return LOGIN_OPTIONS.matcher(value).replaceFirst("$1" + HIDDEN);
+    }
+    return MAY_HOLD_SECRET.matcher(key).matches() && !HARMLESS.matcher(value).matches()
+        ? HIDDEN
+        : value;
+  }
+
+  private List<String> describe(BinaryOperator<String> shown) {
+    ConfigurationDocument from = new ConfigurationDocument(before);
+    ConfigurationDocument to = new ConfigurationDocument(after);
+    List<String> lines = new ArrayList<>();
+    for (String key : Stream.concat(to.keys().stream(), from.keys().stream()).distinct().toList()) {
+      List<String> removed = new ArrayList<>(from.get(key));
+      List<String> added = new ArrayList<>(to.get(key));
+      dropCommonEnds(removed, added);
+      removed.forEach(value -> lines.add("- " + key + ": " + shown.apply(key, value)));
+      added.forEach(value -> lines.add("+ " + key + ": " + shown.apply(key, value)));
+    }
+    return List.copyOf(lines);
+  }
+
+  /** Equal lines in the middle stay, because their order matters to PostgreSQL. */
+  private static void dropCommonEnds(List<String> one, List<String> other) {
+    dropCommonStart(one, other);
+    dropCommonStart(one.reversed(), other.reversed());
+  }
+
+  private static void dropCommonStart(List<String> one, List<String> other) {
+    while (!one.isEmpty() && !other.isEmpty() && one.getFirst().equals(other.getFirst())) {
+      one.removeFirst();
+      other.removeFirst();
+    }
+  }
+
+  /** What an operator must confirm, in a cluster of so many standbys. */
+  public List<String> warnings(int standbys) {
+    Policy from = before.policy();
+    Policy to = after.policy();
+    List<String> warnings = new ArrayList<>();
+    if (to.required() < from.required()) {
+      warnings.add(
+          to.required() == 0
+              ? "this weakens durability: commits wait for no standby, so they can be lost with the primary"
+              : "this weakens durability: fewer standbys hold each commit when it is acknowledged");
+    }
+    Optional<Duration> earlier = from.asyncFallback().waitWith(standbys);
+    to.asyncFallback()
+        .waitWith(standbys)
+        .filter(
+            wait -> to.required() > 0 && earlier.map(old -> wait.compareTo(old) < 0).orElse(true))
+        .ifPresent(wait ->
+            warnings.add(
+                "this weakens durability: commits stop waiting for missing standbys after "
+                    + Units.formatTime(wait)));
+    if (to.lossBoundBytes() > from.lossBoundBytes()) {
+      warnings.add(
+          "this weakens durability: while commits wait for no standby, a failover may lose "
+              + Units.formatSize(to.lossBoundBytes())
+              + " of WAL");
+    }
+    if (!after.postgres().hba().containsAll(before.postgres().hba())
+        || !after.postgres().ident().containsAll(before.postgres().ident())) {
+      warnings.add("this removes lines of hba or ident: clients that need them cannot log in");
+    }
+    return List.copyOf(warnings);
+  }
+}

@@ -1,0 +1,146 @@
+package dev.primacy.core.document;
+
+import static dev.primacy.core.document.ConfigurationKeys.DELAY;
+import static dev.primacy.core.document.ConfigurationKeys.FALLBACK;
+import static dev.primacy.core.document.ConfigurationKeys.HBA;
+import static dev.primacy.core.document.ConfigurationKeys.IDENT;
+import static dev.primacy.core.document.ConfigurationKeys.INITDB;
+import static dev.primacy.core.document.ConfigurationKeys.ISOLATION_LIMIT;
+import static dev.primacy.core.document.ConfigurationKeys.LEASE_WITHOUT_WATCHDOG;
+import static dev.primacy.core.document.ConfigurationKeys.MAX_DATA_LOSS;
+import static dev.primacy.core.document.ConfigurationKeys.MAX_IN_A_ROW;
+import static dev.primacy.core.document.ConfigurationKeys.ON_MANAGERS_LOST;
+import static dev.primacy.core.document.ConfigurationKeys.PARAMETERS;
+import static dev.primacy.core.document.ConfigurationKeys.REMOTE_APPLY;
+import static dev.primacy.core.document.ConfigurationKeys.STANDBYS;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.primacy.core.cluster.AsyncFallbackPolicy;
+import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.PostgresConfiguration;
+import dev.primacy.core.units.Units;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/** A configuration as keys with valid texts. Only {@link ConfigurationEdit} changes one. */
+public final class ConfigurationDocument {
+
+  private static final List<Map.Entry<String, String>> INITDB_DEFAULTS =
+      List.of(
+          Map.entry("encoding", "UTF8"),
+          Map.entry("locale", "C.UTF-8"),
+          Map.entry("data_checksums", "true"));
+
+  private final SequencedMap<String, List<String>> values = new LinkedHashMap<>();
+
+  public ConfigurationDocument(ClusterConfiguration configuration) {
+    putPolicy(configuration.policy());
+    PostgresConfiguration postgres = configuration.postgres();
+    postgres.parameters().forEach((name, value) -> put(PARAMETERS + name, value));
+    values.put(HBA, postgres.hba());
+    values.put(IDENT, postgres.ident());
+    INITDB_DEFAULTS.forEach(option -> put(INITDB + option.getKey(), option.getValue()));
+    postgres.initdb().forEach((name, value) -> put(INITDB + name, value));
+  }
+
+  private void putPolicy(Policy policy) {
+    put(DELAY, Units.formatTime(policy.times().silent()));
+    put(MAX_DATA_LOSS, Units.formatSize(policy.lossBoundBytes()));
+    put(MAX_IN_A_ROW, String.valueOf(policy.budget().failovers()));
+    put(ISOLATION_LIMIT, policy.isolationLimit().map(Units::formatTime).orElse("never"));
+    put(ON_MANAGERS_LOST, policy.lease().isPresent() ? "stop" : "keep");
+    policy.lease().ifPresent(_ -> put(LEASE_WITHOUT_WATCHDOG, "accepted"));
+    put(STANDBYS, String.valueOf(policy.required()));
+    put(
+        FALLBACK,
+        switch (policy.asyncFallback()) {
+          case AsyncFallbackPolicy.BySize _ -> "auto";
+          case AsyncFallbackPolicy.Never _ -> "never";
+          case AsyncFallbackPolicy.After(Duration limit) -> Units.formatTime(limit);
+        });
+    put(REMOTE_APPLY, String.valueOf(policy.remoteApply()));
+  }
+
+  Policy policy() {
+    Duration delay = Units.parseTime(text(DELAY)).orElseThrow();
+    return new Policy(
+        Integer.parseInt(text(STANDBYS)),
+        fallback(),
+        Units.parseSize(text(MAX_DATA_LOSS)).orElseThrow(),
+        Policy.Automation.AUTOMATIC,
+        Policy.Times.forDelay(delay),
+        text(ON_MANAGERS_LOST).equals("stop")
+            ? Optional.of(Policy.Lease.DEFAULT)
+            : Optional.empty(),
+        new Policy.Budget(Integer.parseInt(text(MAX_IN_A_ROW)), Policy.Budget.DEFAULT.calm()),
+        Units.parseTime(text(ISOLATION_LIMIT)),
+        Boolean.parseBoolean(text(REMOTE_APPLY)));
+  }
+
+  private AsyncFallbackPolicy fallback() {
+    return Units.parseTime(text(FALLBACK))
+        .<AsyncFallbackPolicy>map(AsyncFallbackPolicy.After::new)
+        .orElse(
+            text(FALLBACK).equals("auto")
+                ? new AsyncFallbackPolicy.BySize()
+                : new AsyncFallbackPolicy.Never());
+  }
+
+  PostgresConfiguration postgres() {
+    SortedMap<String, String> initdb = section(INITDB);
+    // Otherwise a default that is written out would count as a change.
+    INITDB_DEFAULTS.forEach(option -> initdb.remove(option.getKey(), option.getValue()));
+    return new PostgresConfiguration(section(PARAMETERS), get(HBA), get(IDENT), initdb);
+  }
+
+  private SortedMap<String, String> section(String prefix) {
+    SortedMap<String, String> byName = new TreeMap<>();
+    keys().stream()
+        .filter(key -> key.startsWith(prefix))
+        .forEach(key -> byName.put(key.substring(prefix.length()), text(key)));
+    return byName;
+  }
+
+  /** All keys that have a value, also a default one, in the order in which they are shown. */
+  public List<Setting> settings() {
+    return keys().stream().map(key -> new Setting(key, get(key), "")).toList();
+  }
+
+  List<String> keys() {
+    return List.copyOf(values.keySet());
+  }
+
+  List<String> get(String key) {
+    return values.getOrDefault(key, List.of());
+  }
+
+  String text(String key) {
+    return String.join("\n", get(key));
+  }
+
+  int bytes() {
+    return keys().stream().mapToInt(key -> (key + text(key)).getBytes(UTF_8).length).sum();
+  }
+
+  private void put(String key, String value) {
+    values.put(key, List.of(value));
+  }
+
+  void set(String key, List<String> texts) {
+    values.put(key, List.copyOf(texts));
+  }
+
+  /** Gives these keys their defaults, and removes those that have none. */
+  void reset(Predicate<String> keys) {
+    values.keySet().removeIf(keys);
+    new ConfigurationDocument(ClusterConfiguration.DEFAULT).values.forEach(values::putIfAbsent);
+  }
+}

@@ -1,0 +1,184 @@
+package dev.primacy.core.document;
+
+import static dev.primacy.core.document.ConfigurationKeys.INITDB;
+import static dev.primacy.core.document.ConfigurationKeys.LEASE_WITHOUT_WATCHDOG;
+import static dev.primacy.core.document.ConfigurationKeys.MAX_DATA_LOSS;
+import static dev.primacy.core.document.ConfigurationKeys.ON_MANAGERS_LOST;
+
+import dev.primacy.core.cluster.ClusterConfiguration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/**
+ * What an operator wants to change. The leader applies it to the newest configuration, so edits of
+ * different keys do not undo each other.
+ *
+ * @param set the keys with their new values. {@code hba} and {@code ident} may occur once for each
+ *     line
+ * @param unset the keys or sections that return to their defaults
+ * @param replacesAll whether every key that {@code set} omits returns to its default
+ */
+public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean replacesAll) {
+
+  /**
+   * Each order carries a copy of the configuration. To recover lost managers, an agent sends that
+   * copy back in one message of at most 256 KiB.
+   */
+  public static final int LARGEST_BYTES = 32 * 1024;
+
+  // A line break would begin another line in PostgreSQL's files. U+FFFD stands for a damaged
+  // character.
+  private static final Pattern UNPRINTABLE =
+      Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}\\x{FFFD}-\\x{FFFF}&&[^\\t]]");
+
+  public ConfigurationEdit {
+    set = List.copyOf(set);
+    unset = unset.stream().map(key -> Setting.of(key).key()).toList();
+  }
+
+  /** The outcome of an edit. */
+  public sealed interface Result {
+    /** The next version, or the same configuration if the edit changes nothing. */
+    record Valid(ClusterConfiguration configuration) implements Result {}
+
+    /** One message for each mistake. */
+    record Invalid(List<String> problems) implements Result {}
+  }
+
+  /**
+   * @param hasDatabase whether initdb has run, so that its options are fixed
+   */
+  public Result applyTo(ClusterConfiguration current, boolean hasDatabase) {
+    ConfigurationDocument document = new ConfigurationDocument(current);
+    List<String> problems = new ArrayList<>();
+    document.reset(key -> replacesAll && !(hasDatabase && key.startsWith(INITDB)));
+    unsetKeys(document, problems);
+    setKeys(document, problems);
+    if (problems.isEmpty()) {
+      leaseProblem(document).ifPresent(problems::add);
+      sizeProblem(document).ifPresent(problems::add);
+    }
+    if (hasDatabase) {
+      problems.addAll(initdbProblems(new ConfigurationDocument(current), document));
+    }
+    return problems.isEmpty()
+        ? new Result.Valid(current.changedTo(document.policy(), document.postgres()))
+        : new Result.Invalid(List.copyOf(problems));
+  }
+
+  /** Returns a message about a key, with its file and line if this edit has them. */
+  public String problem(String key, String what) {
+    return written(key).orElse(Setting.of(key)).problem(what);
+  }
+
+  private Optional<Setting> written(String key) {
+    return set.stream().filter(setting -> setting.key().equals(key)).findFirst();
+  }
+
+  private void unsetKeys(ConfigurationDocument document, List<String> problems) {
+    for (String key : unset) {
+      if (ConfigurationKeys.SECTIONS.contains(key)) {
+        document.reset(other -> other.startsWith(key + "."));
+      } else if (ConfigurationKeys.typeOf(key).isPresent()) {
+        document.reset(key::equals);
+      } else {
+        problems.add(problem(key, ConfigurationKeys.whyUnknown(key)));
+      }
+    }
+  }
+
+  private void setKeys(ConfigurationDocument document, List<String> problems) {
+    SortedMap<String, List<String>> taken = new TreeMap<>();
+    for (Setting setting : set) {
+      Optional<String> mistake = mistake(setting, taken.containsKey(setting.key()));
+      if (mistake.isPresent()) {
+        problems.add(setting.problem(mistake.get()));
+      } else {
+        taken.computeIfAbsent(setting.key(), _ -> new ArrayList<>()).addAll(normalized(setting));
+      }
+    }
+    taken.forEach(document::set);
+  }
+
+  private static List<String> normalized(Setting setting) {
+    ValueType type = ConfigurationKeys.typeOf(setting.key()).orElseThrow();
+    return setting.values().stream()
+        .flatMap(text -> type.normalizer().apply(text).stream())
+        .toList();
+  }
+
+  private static Optional<String> mistake(Setting setting, boolean isRepeated) {
+    Optional<ValueType> type = ConfigurationKeys.typeOf(setting.key());
+    if (type.isEmpty()) {
+      return Optional.of(ConfigurationKeys.whyUnknown(setting.key()));
+    }
+    if (setting.values().stream().anyMatch(UNPRINTABLE.asPredicate())) {
+      return Optional.of("contains a line break or an unprintable character; remove it");
+    }
+    if (ConfigurationKeys.hasLines(setting.key())) {
+      return Optional.empty();
+    }
+    if (isRepeated || setting.values().size() > 1) {
+      return Optional.of("has several values; write the key once, with one value");
+    }
+    if (setting.values().isEmpty()) {
+      return Optional.of("has no value; remove the key, or write " + type.get().expected());
+    }
+    return normalized(setting).isEmpty()
+        ? Optional.of(
+            "'%s' is not valid; write %s"
+                .formatted(setting.values().getFirst(), type.get().expected()))
+        : Optional.empty();
+  }
+
+  private Optional<String> leaseProblem(ConfigurationDocument document) {
+    if (document.policy().lease().isEmpty()) {
+      return written(LEASE_WITHOUT_WATCHDOG)
+          .filter(_ -> !replacesAll)
+          .map(alone -> alone.problem("set it together with " + ON_MANAGERS_LOST + "=stop"));
+    }
+    if (document.get(LEASE_WITHOUT_WATCHDOG).isEmpty()) {
+      return Optional.of(
+          problem(
+              ON_MANAGERS_LOST,
+              "'stop' needs "
+                  + LEASE_WITHOUT_WATCHDOG
+                  + "=accepted: if the agent dies or freezes, no watchdog stops the primary"));
+    }
+    return document.policy().lossBoundBytes() > 0
+        ? Optional.empty()
+        : Optional.of(
+            problem(
+                ON_MANAGERS_LOST,
+                "'stop' needs "
+                    + MAX_DATA_LOSS
+                    + " above 0: the primary may have written WAL that no manager has seen,"
+                    + " so with 0 no standby could ever take over"));
+  }
+
+  private static Optional<String> sizeProblem(ConfigurationDocument document) {
+    return document.bytes() <= LARGEST_BYTES
+        ? Optional.empty()
+        : Optional.of(
+            "the configuration would have "
+                + document.bytes()
+                + " bytes, and the limit is "
+                + LARGEST_BYTES
+                + "; put long lists into the hosts' files");
+  }
+
+  private List<String> initdbProblems(ConfigurationDocument before, ConfigurationDocument after) {
+    return ConfigurationKeys.names().stream()
+        .filter(key -> key.startsWith(INITDB) && !before.get(key).equals(after.get(key)))
+        .map(key ->
+            problem(
+                key,
+                "cannot change, because the database exists already; "
+                    + (before.get(key).isEmpty() ? "leave it out" : "keep " + before.text(key))))
+        .toList();
+  }
+}

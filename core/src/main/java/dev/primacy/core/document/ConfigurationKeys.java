@@ -1,0 +1,144 @@
+package dev.primacy.core.document;
+
+import dev.primacy.core.cluster.Policy;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.regex.Pattern;
+
+/** The keys of the document, and the values that each one takes. */
+public final class ConfigurationKeys {
+
+  public static final String DELAY = "failover.delay";
+  public static final String MAX_DATA_LOSS = "failover.max_data_loss";
+  public static final String MAX_IN_A_ROW = "failover.max_in_a_row";
+  public static final String ISOLATION_LIMIT = "failover.isolation_limit";
+  public static final String ON_MANAGERS_LOST = "failover.on_managers_lost";
+  public static final String LEASE_WITHOUT_WATCHDOG = "failover.lease_without_watchdog";
+  public static final String STANDBYS = "synchronous.standbys";
+  public static final String FALLBACK = "synchronous.fallback";
+  public static final String REMOTE_APPLY = "synchronous.remote_apply";
+  public static final String HBA = "hba";
+  public static final String IDENT = "ident";
+
+  /** What the key of each parameter begins with. */
+  public static final String PARAMETERS = "parameters.";
+
+  /** What the key of each option of initdb begins with. */
+  public static final String INITDB = "initdb.";
+
+  public static final List<String> SECTIONS =
+      List.of("failover", "synchronous", "parameters", "initdb");
+
+  private static final Duration DAY = Duration.ofDays(1);
+  private static final Pattern PARAMETER =
+      Pattern.compile("parameters(\\.[a-z_][a-z0-9_]{0,62}){1,4}");
+  private static final SequencedMap<String, ValueType> TYPES = types();
+
+  private static final List<Map.Entry<String, String>> OF_PATRONI =
+      List.of(
+          Map.entry("ttl", DELAY),
+          Map.entry("loop_wait", DELAY),
+          Map.entry("retry_timeout", DELAY),
+          Map.entry("maximum_lag_on_failover", MAX_DATA_LOSS),
+          Map.entry("failsafe_mode", ON_MANAGERS_LOST),
+          Map.entry("synchronous_mode", STANDBYS),
+          Map.entry("synchronous_node_count", STANDBYS),
+          Map.entry("synchronous_mode_strict", FALLBACK),
+          Map.entry("pg_hba", HBA),
+          Map.entry("pg_ident", IDENT));
+
+  private ConfigurationKeys() {}
+
+  private static SequencedMap<String, ValueType> types() {
+    SequencedMap<String, ValueType> types = new LinkedHashMap<>();
+    types.put(DELAY, ValueType.time(Duration.ofSeconds(1), Duration.ofHours(1)));
+    types.put(MAX_DATA_LOSS, ValueType.SIZE);
+    types.put(MAX_IN_A_ROW, ValueType.number(1, 1_000_000));
+    types.put(
+        ISOLATION_LIMIT,
+        ValueType.words("never").or(ValueType.time(Policy.SHORTEST_ISOLATION_LIMIT, DAY)));
+    types.put(ON_MANAGERS_LOST, ValueType.words("keep", "stop"));
+    types.put(LEASE_WITHOUT_WATCHDOG, ValueType.words("accepted"));
+    types.put(STANDBYS, ValueType.number(0, 100));
+    types.put(
+        FALLBACK, ValueType.words("auto", "never").or(ValueType.time(Duration.ofSeconds(1), DAY)));
+    types.put(REMOTE_APPLY, ValueType.SWITCH);
+    types.put(HBA, ValueType.TEXT);
+    types.put(IDENT, ValueType.TEXT);
+    types.put(INITDB + "encoding", ValueType.name("UTF8"));
+    for (String locale :
+        List.of("locale", "lc_collate", "lc_ctype", "lc_monetary", "lc_numeric", "lc_time")) {
+      types.put(INITDB + locale, ValueType.name("en_US.UTF-8"));
+    }
+    types.put(INITDB + "locale_provider", ValueType.words("libc", "icu", "builtin"));
+    types.put(INITDB + "icu_locale", ValueType.name("en-US"));
+    types.put(INITDB + "builtin_locale", ValueType.name("C.UTF-8"));
+    types.put(INITDB + "text_search_config", ValueType.name("english"));
+    types.put(INITDB + "data_checksums", ValueType.SWITCH);
+    return types;
+  }
+
+  /** All keys except those of parameters. */
+  static List<String> names() {
+    return List.copyOf(TYPES.keySet());
+  }
+
+  /** Whether the key has a list of lines instead of one value. */
+  public static boolean hasLines(String key) {
+    return key.equals(HBA) || key.equals(IDENT);
+  }
+
+  public static boolean isKeyOrSection(String word) {
+    return SECTIONS.contains(word) || typeOf(word).isPresent();
+  }
+
+  static Optional<ValueType> typeOf(String key) {
+    return PARAMETER.matcher(key).matches()
+        ? Optional.of(ValueType.TEXT)
+        : Optional.ofNullable(TYPES.get(key));
+  }
+
+  /** Says what to write instead of a key that has no type. */
+  static String whyUnknown(String key) {
+    if (SECTIONS.contains(key)) {
+      return "is a section; write " + key + ".KEY=VALUE, or in a file KEY: VALUE below it";
+    }
+    if (key.startsWith(PARAMETERS)) {
+      return "is not a name of a parameter; these consist of letters, digits, _ and dots";
+    }
+    return "there is no such key; "
+        + meant(key).map(meant -> "did you mean " + meant + "?").orElseGet(() -> choices(key));
+  }
+
+  private static Optional<String> meant(String key) {
+    if (key.contains("." + PARAMETERS)) {
+      return Optional.of(key.substring(key.indexOf(PARAMETERS)));
+    }
+    String last = key.substring(key.lastIndexOf('.') + 1);
+    return OF_PATRONI.stream()
+        .filter(e -> e.getKey().equals(last))
+        .map(Map.Entry::getValue)
+        .findFirst()
+        .or(() -> names().stream().filter(name -> ("." + name).endsWith("." + last)).findFirst())
+        .or(() -> SpellingSuggestion.closest(key, names()))
+        .or(() ->
+            SpellingSuggestion.closest(section(key), List.of(PARAMETERS))
+                .map(meant -> meant + key.substring(section(key).length())));
+  }
+
+  private static String choices(String key) {
+    List<String> beside = names().stream().filter(name -> name.startsWith(section(key))).toList();
+    return section(key).isEmpty() || beside.isEmpty()
+        ? "if it is a parameter of PostgreSQL, write " + PARAMETERS + key
+        : "there are " + String.join(", ", beside);
+  }
+
+  /** The first part of a key with its dot; empty if it has only one part. */
+  private static String section(String key) {
+    return key.substring(0, key.indexOf('.') + 1);
+  }
+}

@@ -1,0 +1,72 @@
+package dev.primacy.core.document;
+
+import dev.primacy.core.units.Units;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * The values that a key takes.
+ *
+ * @param expected describes them, and continues the word "write"
+ * @param normalizer returns the one way in which a value is shown; empty if it is not valid
+ */
+record ValueType(String expected, Function<String, Optional<String>> normalizer) {
+
+  static final ValueType TEXT = new ValueType("a text", Optional::of);
+
+  static final ValueType SIZE =
+      new ValueType(
+          "a size such as " + Units.SIZE_EXAMPLES,
+          text -> Units.parseSize(text).map(Units::formatSize));
+
+  static final ValueType SWITCH =
+      new ValueType(
+          "true or false",
+          text ->
+              oneOf(text, "true", "on", "yes")
+                  .map(_ -> "true")
+                  .or(() -> oneOf(text, "false", "off", "no").map(_ -> "false")));
+
+  static ValueType words(String... words) {
+    return new ValueType(String.join(" or ", words), text -> oneOf(text, words));
+  }
+
+  static ValueType name(String example) {
+    return new ValueType(
+        "a name such as " + example,
+        text -> Optional.of(text).filter(t -> t.matches("\\w[\\w.@=;-]*")));
+  }
+
+  static ValueType number(int least, int most) {
+    return new ValueType(
+        "a whole number from " + least + " to " + most,
+        text ->
+            Optional.of(text)
+                .filter(t -> t.matches("[0-9]{1,9}"))
+                .map(Integer::valueOf)
+                .filter(n -> least <= n && n <= most)
+                .map(Object::toString));
+  }
+
+  static ValueType time(Duration least, Duration most) {
+    return new ValueType(
+        "a time with its unit, from %s to %s"
+            .formatted(Units.formatTime(least), Units.formatTime(most)),
+        text ->
+            Units.parseTime(text)
+                .filter(time -> least.compareTo(time) <= 0 && time.compareTo(most) <= 0)
+                .map(Units::formatTime));
+  }
+
+  ValueType or(ValueType other) {
+    return new ValueType(
+        expected + ", or " + other.expected,
+        text -> normalizer.apply(text).or(() -> other.normalizer.apply(text)));
+  }
+
+  private static Optional<String> oneOf(String text, String... words) {
+    return Arrays.stream(words).filter(text::equalsIgnoreCase).findFirst();
+  }
+}

@@ -1,0 +1,108 @@
+package dev.primacy.manager.operator;
+
+import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.ChangeConfigurationRequest;
+import dev.primacy.api.v1.ChangeConfigurationResponse;
+import dev.primacy.api.v1.GetConfigurationRequest;
+import dev.primacy.api.v1.GetConfigurationResponse;
+import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.document.ConfigurationDiff;
+import dev.primacy.core.document.ConfigurationDocument;
+import dev.primacy.core.document.ConfigurationEdit;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.wire.ConfigurationMapper;
+import io.grpc.StatusRuntimeException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Handles requests to read and to change the configuration of a cluster. */
+final class ConfigurationHandler {
+
+  private final ReplicatedClusters clusters;
+  // Changes of one cluster take turns. The log would refuse all but one of them anyway.
+  private final Map<ClusterId, Object> turns = new ConcurrentHashMap<>();
+
+  ConfigurationHandler(ReplicatedClusters clusters) {
+    this.clusters = clusters;
+  }
+
+  GetConfigurationResponse get(GetConfigurationRequest request) {
+    ClusterConfiguration current = clusters.view(request.getCluster()).state().configuration();
+    return GetConfigurationResponse.newBuilder()
+        .setVersion(current.version())
+        .addAllSettings(
+            ConfigurationMapper.writeSettings(new ConfigurationDocument(current).settings()))
+        .build();
+  }
+
+  ChangeConfigurationResponse change(ChangeConfigurationRequest request) {
+    ClusterId id = clusters.view(request.getCluster()).state().id();
+    synchronized (turns.computeIfAbsent(id, _ -> new Object())) {
+      return change(clusters.view(id.name()), request);
+    }
+  }
+
+  private ChangeConfigurationResponse change(ClusterView view, ChangeConfigurationRequest request) {
+    ClusterState state = view.state();
+    ClusterConfiguration current = state.configuration();
+    requireVersion(request, current.version());
+    var edit =
+        new ConfigurationEdit(
+            ConfigurationMapper.readSettings(request.getSettingsList()),
+            request.getUnsetList(),
+            request.getReplaceAll());
+    ClusterConfiguration next = valid(edit.applyTo(current, state.hasHadPrimary()));
+    var answer =
+        ChangeConfigurationResponse.newBuilder()
+            .setCluster(request.getCluster())
+            .setVersion(current.version());
+    if (next.equals(current)) {
+      return answer.setSummary("nothing to change").build();
+    }
+    var diff = new ConfigurationDiff(current, next);
+    answer
+        .setChanged(true)
+        .addAllDiff(diff.lines())
+        .addAllWarnings(diff.warnings(state.nodes().size() - 1));
+    if (request.getDryRun()) {
+      return answer.setSummary("only checked: " + diff.summary()).build();
+    }
+    clusters.change(
+        state, new ReplicatedCommand.ChangeConfiguration(next.policy(), next.postgres()));
+    clusters.awaitNewerThan(state);
+    return answer
+        .setVersion(next.version())
+        .setSummary("version " + next.version() + ": " + diff.summary())
+        .build();
+  }
+
+  private static void requireVersion(ChangeConfigurationRequest request, long current) {
+    if (request.hasIfVersion() && request.getIfVersion() != current) {
+      throw refusal(
+          Refusal.Reason.STALE,
+          List.of(
+              ("your change is based on version %d, but %s has version %d now. See who changed"
+                      + " what: primacy history %2$s; then begin again from: primacy config show %2$s")
+                  .formatted(request.getIfVersion(), request.getCluster(), current)));
+    }
+  }
+
+  static ClusterConfiguration valid(ConfigurationEdit.Result result) {
+    return switch (result) {
+      case ConfigurationEdit.Result.Valid(var configuration) -> configuration;
+      case ConfigurationEdit.Result.Invalid(var problems) ->
+          throw refusal(Refusal.Reason.BAD_MESSAGE, problems);
+    };
+  }
+
+  private static StatusRuntimeException refusal(Refusal.Reason reason, List<String> problems) {
+    String separator = problems.size() == 1 ? " " : "\n  ";
+    return Refusal.of(reason, "nothing was changed:" + separator + String.join(separator, problems))
+        .toException();
+  }
+}
