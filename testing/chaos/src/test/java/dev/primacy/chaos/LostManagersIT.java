@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
+import dev.primacy.core.document.ConfigurationEdit;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
@@ -95,6 +96,10 @@ class LostManagersIT {
 
   @Test
   void whereAllAreLostTheyBeginNothingByThemselves() throws IOException {
+    String nearlyTooLong = "x".repeat(ConfigurationEdit.LARGEST_BYTES - 1000);
+    run("config", "set", "parameters.app.text=" + nearlyTooLong);
+    String configuration = run("config", "show");
+    requireNothingHappened();
     lose(managers.toArray(ManagerId[]::new));
     awaitLeaderWithoutRecord();
     awaitOutput("status", "these managers lack its record", "primacy managers recover");
@@ -102,6 +107,8 @@ class LostManagersIT {
         .as("the name is not free")
         .isNotZero();
     assertThat(run("managers", "recover", "--yes")).contains("failovers are possible again");
+    assertThat(run("config", "show")).isEqualTo(configuration);
+    run("config", "unset", "parameters.app.text");
     requireNothingHappened();
     requireFailover();
   }

@@ -38,19 +38,27 @@ record Run(int exit, List<String> out, List<String> err) {
 
   /** The same, while the test goes on. */
   static CompletableFuture<Run> inBackground(LocalCluster cluster, String... arguments) {
+    return inBackground(cluster, Map.of(), arguments);
+  }
+
+  /** The same, with further environment variables. */
+  static CompletableFuture<Run> inBackground(
+      LocalCluster cluster, Map<String, String> variables, String... arguments) {
+    Map<String, String> environment = environment(cluster);
+    environment.putAll(variables);
     return CompletableFuture.supplyAsync(
-            () -> call(cluster, arguments), Thread.ofPlatform().daemon()::start)
+            () -> call(environment, arguments), Thread.ofPlatform().daemon()::start)
         .orTimeout(RealCluster.RECOVERY_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 
-  private static Run call(LocalCluster cluster, String... arguments) {
+  private static Run call(Map<String, String> environment, String... arguments) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     CommandContext context =
         new CommandContext(
             new PrintStream(out, true, UTF_8),
             new PrintStream(err, true, UTF_8),
-            environment(cluster),
+            environment,
             false,
             false,
             true);

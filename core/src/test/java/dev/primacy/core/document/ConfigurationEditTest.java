@@ -1,0 +1,172 @@
+package dev.primacy.core.document;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.cluster.ClusterConfiguration;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class ConfigurationEditTest {
+
+  private static final ClusterConfiguration DEFAULT = ClusterConfiguration.DEFAULT;
+  private static final String LEASE =
+      "failover.on_managers_lost=stop; failover.lease_without_watchdog=accepted";
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          failover.delay=10                  | f:1: failover.delay: '10' is not valid; write a time with its unit
+          failover.delay=10ms                | from 1s to
+          failover.isolation_limit=4s        | write never, or a time
+          failover.max_in_a_row=0            | a whole number from 1
+          synchronous.standbys=-1            | a whole number from 0
+          synchronous.standbys=99999999999   | a whole number from 0
+          failover.dealy=10s                 | did you mean failover.delay?
+          standbys=2                         | did you mean synchronous.standbys?
+          paramters.work_mem=1MB             | did you mean parameters.work_mem?
+          postgresql.parameters.work_mem=1MB | did you mean parameters.work_mem?
+          work_mem=1MB                       | write parameters.work_mem
+          ttl=30                             | did you mean failover.delay?
+          failover=10s                       | is a section
+          parameters.a b=1                   | is not a name of a parameter
+          parameters.a=1; parameters.A=2     | write the key once
+          initdb.auth=trust                  | there is no such key
+          initdb.locale=de_DE.UTF-8          | the database exists already; keep C.UTF-8
+          failover.on_managers_lost=stop     | needs failover.lease_without_watchdog=accepted
+          """)
+  void aMistakeGetsOneMessage(String assignments, String message) {
+    assertThat(problems(assignments)).singleElement().asString().contains(message);
+  }
+
+  @Test
+  void aLeaseNeedsALossLimitAndEndsWithOneKey() {
+    assertThat(problems(LEASE)).singleElement().asString().contains("max_data_loss above 0");
+    ClusterConfiguration leased = after(DEFAULT, LEASE + "; failover.max_data_loss=1MB");
+    assertThat(leased.policy().lease()).isPresent();
+    assertThat(after(leased, "failover.on_managers_lost=keep").policy().lease()).isEmpty();
+  }
+
+  @Test
+  void aValueCannotAddALineToAFileOrOutgrowAMessage() {
+    assertThat(problems("parameters.a=1\nfsync=off").getFirst()).contains("line break");
+    assertThat(problems("parameters.a=" + "x".repeat(ConfigurationEdit.LARGEST_BYTES)).getFirst())
+        .contains("the limit is");
+  }
+
+  @Test
+  void anotherSpellingOfTheSameValueMakesNoVersion() {
+    assertThat(
+            after(
+                DEFAULT, "Failover.Delay=1.2s; synchronous.remote_apply=off; initdb.encoding=UTF8"))
+        .isEqualTo(DEFAULT);
+    assertThat(after(DEFAULT, "failover.delay=2s").version()).isEqualTo(2);
+  }
+
+  @Test
+  void unsetReturnsOnlyItsKeysToTheirDefaults() {
+    var before = after(DEFAULT, "failover.delay=5s; parameters.a=1; parameters.b=2");
+    var after =
+        valid(
+            new ConfigurationEdit(List.of(), List.of("failover", "parameters.A"), false)
+                .applyTo(before, true));
+    assertThat(new ConfigurationDiff(before, after).lines())
+        .containsExactly("- failover.delay: 5s", "+ failover.delay: 1200ms", "- parameters.a: 1");
+  }
+
+  @Test
+  void aWholeDocumentResetsWhatItOmitsExceptHowTheDatabaseWasMade() {
+    var before = after(DEFAULT, "parameters.a=1; initdb.locale=C");
+    var after = valid(new ConfigurationEdit(List.of(), List.of(), true).applyTo(before, true));
+    assertThat(new ConfigurationDiff(before, after).lines()).containsExactly("- parameters.a: 1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "synchronous.standbys=0",
+        "synchronous.fallback=30s",
+        "failover.max_data_loss=1MB"
+      })
+  void onlyTheWayToLessDurabilityHasAWarning(String weaker) {
+    var after = after(DEFAULT, weaker);
+    assertThat(new ConfigurationDiff(DEFAULT, after).warnings(2))
+        .singleElement()
+        .asString()
+        .contains("weakens durability");
+    assertThat(new ConfigurationDiff(after, DEFAULT).warnings(2)).isEmpty();
+  }
+
+  @Test
+  void theOrderOfClientRulesIsAChangeAndTheirRemovalHasAWarning() {
+    var before = after(DEFAULT, "hba=local a a peer; hba=local b b peer");
+    assertThat(
+            new ConfigurationDiff(before, after(before, "hba=local b b peer; hba=local a a peer"))
+                .lines())
+        .isNotEmpty();
+    var shorter = new ConfigurationDiff(before, after(before, "hba=local b b peer"));
+    assertThat(shorter.lines()).containsExactly("- hba: local a a peer");
+    assertThat(shorter.warnings(2)).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "hba=host all all all ldap ldapbindpasswd=\"a hunter2\"",
+        "parameters.archive_command=KEY=hunter2 push %p",
+        "parameters.app.jwt=hunter2"
+      })
+  void theSummaryHidesWhatMayBeAPassword(String secret) {
+    var after = after(DEFAULT, "parameters.work_mem=64MB; " + secret);
+    assertThat(new ConfigurationDiff(DEFAULT, after).summary())
+        .contains("64MB", "(hidden)")
+        .doesNotContain("hunter2");
+  }
+
+  @Test
+  void theReferenceListsEveryKeyWithItsDefault() throws IOException {
+    String page = Files.readString(Path.of("../docs/reference/cluster-configuration.md"));
+    var defaults = new ConfigurationDocument(DEFAULT);
+    assertThat(
+            Pattern.compile("(?m)^\\| `([a-z_.]+)` \\| (?:none|`(.*?)`) \\|")
+                .matcher(page)
+                .results()
+                .map(row -> row.group(1) + "=" + Objects.toString(row.group(2), "")))
+        .containsExactlyInAnyOrderElementsOf(
+            ConfigurationKeys.names().stream().map(key -> key + "=" + defaults.text(key)).toList());
+  }
+
+  private static ConfigurationEdit edit(String assignments) {
+    return new ConfigurationEdit(
+        Arrays.stream(assignments.split("; ", -1))
+            .map(one -> one.split("=", 2))
+            .map(parts -> new Setting(parts[0], List.of(parts[1]), "f:1"))
+            .toList(),
+        List.of(),
+        false);
+  }
+
+  private static ClusterConfiguration after(ClusterConfiguration before, String assignments) {
+    return valid(edit(assignments).applyTo(before, false));
+  }
+
+  private static ClusterConfiguration valid(ConfigurationEdit.Result result) {
+    assertThat(result).isInstanceOf(ConfigurationEdit.Result.Valid.class);
+    return ((ConfigurationEdit.Result.Valid) result).configuration();
+  }
+
+  private static List<String> problems(String assignments) {
+    return ((ConfigurationEdit.Result.Invalid) edit(assignments).applyTo(DEFAULT, true)).problems();
+  }
+}
