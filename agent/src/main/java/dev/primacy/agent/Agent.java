@@ -33,6 +33,8 @@ import dev.primacy.postgres.PostgresPrerequisites;
 import dev.primacy.postgres.config.DebianCluster;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.tls.TlsFiles;
+import dev.primacy.wire.ConfigurationMapper;
+import dev.primacy.wire.OrderMapper;
 import dev.primacy.wire.ReportMapper;
 import dev.primacy.wire.ValueMapper;
 import io.grpc.ChannelCredentials;
@@ -73,6 +75,7 @@ public final class Agent implements AutoCloseable {
   private final ManagerLinks links;
   private final PeerProber peerProber;
   private final ActivityResponder activityResponder;
+  private final ConfigurationResponder configurationResponder;
   private final ScheduledExecutorService scheduler =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("redial").daemon().factory());
@@ -92,7 +95,8 @@ public final class Agent implements AutoCloseable {
    */
   public record End(String reason, boolean startsAgain) {}
 
-  private Agent(AgentSettings settings, Runnable onIteration) throws IOException {
+  private Agent(AgentSettings settings, Runnable onIteration, Runnable readHostFile)
+      throws IOException {
     this.settings = settings;
     nodeSettings = settings.settings();
     Metrics metrics = Metrics.ofAgent(settings.cluster().name(), settings.node().name());
@@ -110,6 +114,9 @@ public final class Agent implements AutoCloseable {
             this::wakeLoop,
             settings.settings().acknowledge(),
             took -> metrics.time(AgentMetric.COMMIT, took));
+    configurationResponder =
+        new ConfigurationResponder(
+            server, readHostFile, answer -> sendToAll(link -> link.answer(answer)));
     InstrumentedLocalServer measured = new InstrumentedLocalServer(server, metrics);
     long instance = new SecureRandom().nextLong();
     LeaseFile file = new LeaseFile(postgres.stateDir());
@@ -197,6 +204,7 @@ public final class Agent implements AutoCloseable {
    */
   private AgentMemory loadMemory(Path directory) throws IOException {
     AgentMemory memory = stateFile.load();
+    server.configuration().load(memory);
     if (!memory.enrolled()) {
       LOGGER.info(
           "no state file in {}: this is a new node, or a volume is mounted late; if the file"
@@ -219,11 +227,13 @@ public final class Agent implements AutoCloseable {
    * Starts an agent.
    *
    * @param onIteration called after each iteration of the control loop, several times a second
+   * @param readHostFile reads the host's file again, and passes the result to this agent
    * @throws IOException if its directory, address or state cannot be used; the message says how to
    *     fix it
    */
-  public static Agent start(AgentSettings settings, Runnable onIteration) throws IOException {
-    Agent agent = new Agent(settings, onIteration);
+  public static Agent start(AgentSettings settings, Runnable onIteration, Runnable readHostFile)
+      throws IOException {
+    Agent agent = new Agent(settings, onIteration, readHostFile);
     agent.control.start();
     agent.links.open();
     settings.tls().ifPresent(agent::reportCertificate);
@@ -332,6 +342,22 @@ public final class Agent implements AutoCloseable {
     }
     if (message.hasTellRecord()) {
       sendRecord(message.getTellRecord());
+    }
+    if (message.hasOrder()) {
+      var order = message.getOrder();
+      server
+          .configuration()
+          .offer(
+              OrderMapper.read(order.getStamp()),
+              order.hasConfiguration()
+                  ? Optional.of(ConfigurationMapper.read(order.getConfiguration()))
+                  : Optional.empty());
+    }
+    if (message.hasCheck()) {
+      configurationResponder.handle(message.getCheck());
+    }
+    if (message.hasReload()) {
+      configurationResponder.handle(message.getReload());
     }
     if (message.hasRestart()) {
       restart(message.getRestart().getIncarnation());

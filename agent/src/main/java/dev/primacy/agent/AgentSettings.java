@@ -41,7 +41,7 @@ public record AgentSettings(
         managers,
         http,
         health,
-        postgres.with(changed.postgres.parameters(), changed.postgres.hba()),
+        postgres.withReloadable(changed.postgres),
         settings.withTagsOf(changed.settings),
         tls);
   }

@@ -69,7 +69,8 @@ final class ManagerLink implements AutoCloseable {
   private Optional<String> name = Optional.empty();
 
   /**
-   * @param questions receives each message that contains a request
+   * @param questions receives each message that contains a request, and each order before {@code
+   *     orders} does
    * @param onReportsReceived receives each confirmation of the manager that it receives this
    *     agent's reports and knows a leader
    * @param refused receives each refusal of this agent by the manager
@@ -154,7 +155,7 @@ final class ManagerLink implements AutoCloseable {
     answer(AgentMessage.newBuilder().setCertificate(certificate));
   }
 
-  private void answer(AgentMessage.Builder message) {
+  synchronized void answer(AgentMessage.Builder message) {
     if (stream != null) {
       stream.answer(message.build());
     }
@@ -283,7 +284,10 @@ final class ManagerLink implements AutoCloseable {
       if (message.hasAsk()
           || message.hasInspect()
           || message.hasTellRecord()
-          || message.hasRestart()) {
+          || message.hasRestart()
+          || message.hasCheck()
+          || message.hasReload()
+          || message.hasOrder()) {
         questions.accept(message);
       }
       if (message.hasHeard()) {

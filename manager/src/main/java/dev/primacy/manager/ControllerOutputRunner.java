@@ -71,7 +71,8 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
       case ControllerOutput.Propose propose -> propose(cluster, propose);
       case ControllerOutput.Prove(long ticket) -> prove(cluster, ticket);
       case ControllerOutput.Send(var node, var order, var record) ->
-          agents.send(cluster, node, order.with(copies.of(record, audit.millis())));
+          agents.send(
+              cluster, node, order.with(copies.of(record, audit.millis())), record.configuration());
       case ControllerOutput.ProbeNow(var node) -> probe(cluster, node);
       case ControllerOutput.Ask(var standby, var node) ->
           address(cluster, node).ifPresent(a -> agents.ask(cluster, standby, node, a));

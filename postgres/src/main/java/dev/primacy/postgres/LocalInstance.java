@@ -1,5 +1,6 @@
 package dev.primacy.postgres;
 
+import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -29,6 +30,7 @@ public final class LocalInstance implements AutoCloseable {
 
   private LocalServerSettings written; // as in this host's configuration file
   private long keptGigabytes;
+  private ClusterConfiguration cluster;
   private volatile LocalServerSettings config;
   private final KeptSession session;
   private final KeptSession markerSession;
@@ -42,7 +44,8 @@ public final class LocalInstance implements AutoCloseable {
 
   public LocalInstance(LocalServerSettings config) {
     this.written = config;
-    this.config = config;
+    this.cluster = config.cluster();
+    this.config = OwnedParameters.removedFrom(config.in(cluster));
     this.queryTimeout = config.times().observation();
     this.session = new KeptSession(config, Optional.empty());
     this.markerSession = new KeptSession(config, Optional.of(OwnDatabase.NAME));
@@ -58,8 +61,19 @@ public final class LocalInstance implements AutoCloseable {
    * with the next observation. May be called from any thread.
    */
   public synchronized void reconfigure(LocalServerSettings changed) {
-    written = written.with(changed.parameters(), changed.hba());
+    written = written.withReloadable(changed);
     combine();
+  }
+
+  /** Takes over the cluster's configuration. May be called from any thread. */
+  public synchronized void reconfigure(ClusterConfiguration changed) {
+    cluster = changed;
+    combine();
+  }
+
+  /** Returns what this host's file says, without the cluster's configuration. */
+  public synchronized LocalServerSettings hostSettings() {
+    return written;
   }
 
   /**
@@ -74,11 +88,12 @@ public final class LocalInstance implements AutoCloseable {
   }
 
   private void combine() {
-    Map<String, String> parameters = new TreeMap<>(written.parameters());
+    LocalServerSettings all = OwnedParameters.removedFrom(written.in(cluster));
+    Map<String, String> parameters = new TreeMap<>(all.parameters());
     if (keptGigabytes > 0) {
       parameters.putIfAbsent(HostOwnedFiles.WAL_KEPT, keptGigabytes + "GB");
     }
-    config = written.with(parameters, written.hba());
+    config = all.with(parameters, all.hba());
   }
 
   public DataDirectory directory() {

@@ -1,5 +1,7 @@
 package dev.primacy.wire;
 
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CONFIGURATION_BEHIND;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CONFIGURATION_REFUSED;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_LOWER_THAN_PRIMARY;
 
 import dev.primacy.api.v1.LagTimes;
@@ -65,6 +67,8 @@ public final class NodeStatusMapper {
         });
     StandbySettingsCheck.of(view, id)
         .forEach(low -> builder.getDetailsBuilder().addFindings(finding(low)));
+    behind(view.state(), detailsOf(id, details))
+        .ifPresent(finding -> builder.getDetailsBuilder().addFindings(finding));
     problem(view, id, details).ifPresent(builder::setTrouble);
     shown
         .end()
@@ -84,6 +88,24 @@ public final class NodeStatusMapper {
 
   private static ServerDetails detailsOf(NodeId id, Map<NodeId, ServerDetails> details) {
     return details.getOrDefault(id, ServerDetails.getDefaultInstance());
+  }
+
+  private static Optional<ServerFinding> behind(ClusterState state, ServerDetails details) {
+    String newest = Long.toString(state.configuration().version());
+    String used = Long.toString(details.getConfigurationVersion());
+    boolean refused =
+        details.getFindingsList().stream()
+            .anyMatch(f ->
+                f.getKind() == SERVER_FINDING_KIND_CONFIGURATION_REFUSED
+                    && f.getOther().equals(newest));
+    return refused || !details.hasConfigurationVersion() || used.equals(newest)
+        ? Optional.empty()
+        : Optional.of(
+            ServerFinding.newBuilder()
+                .setKind(SERVER_FINDING_KIND_CONFIGURATION_BEHIND)
+                .setValue(used)
+                .setOther(newest)
+                .build());
   }
 
   private static ServerFinding finding(StandbySettingsCheck.TooLow low) {

@@ -167,7 +167,7 @@ public final class OrderMapper {
         .build();
   }
 
-  static dev.primacy.api.v1.OrderStamp write(OrderStamp stamp) {
+  public static dev.primacy.api.v1.OrderStamp write(OrderStamp stamp) {
     return dev.primacy.api.v1.OrderStamp.newBuilder()
         .setEpoch(stamp.epoch().number())
         .setTerm(stamp.term())
@@ -176,7 +176,7 @@ public final class OrderMapper {
         .build();
   }
 
-  static OrderStamp read(dev.primacy.api.v1.OrderStamp stamp) {
+  public static OrderStamp read(dev.primacy.api.v1.OrderStamp stamp) {
     return new OrderStamp(
         ValueMapper.read(stamp.getGeneration()),
         new Epoch(stamp.getEpoch()),

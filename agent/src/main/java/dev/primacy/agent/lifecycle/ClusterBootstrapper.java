@@ -9,6 +9,7 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.config.EditedFiles;
 import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.config.InitdbOptions;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.SeparateWalDisk;
@@ -19,7 +20,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -101,14 +101,8 @@ public final class ClusterBootstrapper {
 
   private static List<String> initdb(LocalServerSettings config, Path directory)
       throws IOException {
-    List<String> command = new ArrayList<>();
-    command.add(config.program("initdb").toString());
-    command.add("--pgdata=" + directory);
+    List<String> command = new InitdbOptions(config).command(directory);
     command.addAll(SeparateWalDisk.option(config));
-    command.add("--username=" + config.admin().user());
-    command.add("--encoding=" + config.initdb().encoding());
-    command.add("--locale=" + config.initdb().locale());
-    command.addAll(List.of("--auth-local=peer", "--auth-host=scram-sha-256", "--data-checksums"));
     return command;
   }
 

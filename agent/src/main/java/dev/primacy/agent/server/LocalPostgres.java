@@ -17,13 +17,18 @@ import dev.primacy.agent.lifecycle.UpstreamIpAddress;
 import dev.primacy.agent.lifecycle.UpstreamLogin;
 import dev.primacy.agent.rebuild.StandbyRebuilder;
 import dev.primacy.agent.settings.CatalogReconciler;
+import dev.primacy.agent.settings.ConfigurationCheck;
 import dev.primacy.agent.settings.DurabilityRuleLoader;
 import dev.primacy.agent.settings.HostSettingsWatch;
 import dev.primacy.agent.settings.OwnedSettingsWatch;
+import dev.primacy.agent.settings.ReceivedConfiguration;
 import dev.primacy.agent.settings.RevertedSettings;
 import dev.primacy.agent.settings.WalRetention;
+import dev.primacy.api.v1.ConfigurationChecked;
 import dev.primacy.api.v1.Copying;
+import dev.primacy.api.v1.NodeReload;
 import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Checkpoint;
@@ -88,6 +93,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private final ReplayUnblocker replayUnblocker;
   private final IncompleteWalRecordRemover incompleteRecord;
   private final HostSettingsWatch hostSettings;
+  private final ReceivedConfiguration configuration;
   private final CatalogReconciler catalog;
   private final UpstreamLogin login;
   private final UpstreamIpAddress ipAddress;
@@ -135,6 +141,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     this.checkpoints = new Checkpoints(config);
     this.settings = new OwnedSettingsWatch(instance, observations, reverted);
     this.hostSettings = new HostSettingsWatch(instance, reverted);
+    this.configuration = new ReceivedConfiguration(instance);
     this.catalog = new CatalogReconciler(config, marker);
     this.retention = new WalRetention(instance);
     this.replayUnblocker = new ReplayUnblocker(instance, acknowledges);
@@ -161,6 +168,8 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       }
       ServerDetails.Builder found = collector.details().toBuilder();
       copying.ifPresent(found::setCopying);
+      found.setConfigurationVersion(hostSettings.configurationVersion(facts));
+      configuration.finding().ifPresent(found::addFindings);
       details = found.addAllFindings(hostSettings.findings(facts)).build();
       return hostSettings.withLimits(facts);
     } finally {
@@ -252,6 +261,28 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     instance.reconfigure(changed);
   }
 
+  public ReceivedConfiguration configuration() {
+    return configuration;
+  }
+
+  /** Finds out whether this node could use a configuration. May be called from any thread. */
+  public ConfigurationChecked check(ClusterConfiguration proposed) {
+    return new ConfigurationCheck(instance).of(proposed);
+  }
+
+  /** Reloads the server, and waits for the result. Another thread must observe meanwhile. */
+  public NodeReload reload(Duration limit) {
+    configuration.update();
+    NodeReload.Builder result = NodeReload.newBuilder();
+    hostSettings
+        .reload(limit)
+        .ifPresentOrElse(
+            result::addAllFindings,
+            () -> result.setProblem("its PostgreSQL does not run or does not answer"));
+    configuration.finding().ifPresent(result::addFindings);
+    return result.build();
+  }
+
   /** Takes over a changed tag {@code acknowledge}. May be called from any thread. */
   public void mayAcknowledge(boolean may) {
     replayUnblocker.mayAcknowledge(may);
@@ -293,7 +324,8 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   @Override
   public boolean perform(LocalEffect effect) {
     instance.lock().begin();
-    EffectOutcome outcome = attempt(effect);
+    EffectOutcome outcome =
+        missingConfiguration(effect).map(EffectOutcome::failed).orElseGet(() -> attempt(effect));
     Optional<String> before = trouble;
     trouble =
         switch (outcome) {
@@ -305,6 +337,19 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       trouble.ifPresent(message -> LOGGER.warn("{}", message));
     }
     return outcome instanceof EffectOutcome.Done;
+  }
+
+  /** A database is created only with the newest configuration, and no server starts without any. */
+  private Optional<String> missingConfiguration(LocalEffect effect) {
+    boolean isFirst = !instance.config().knowsCluster();
+    if (isFirst && effect instanceof Clone) {
+      var _ =
+          configuration
+              .awaitCheck(); // a copy takes long, and can go on while a mistake is corrected
+    }
+    return effect instanceof CreateDatabaseCluster || (isFirst && effect instanceof StartDetached)
+        ? configuration.awaitCheck()
+        : Optional.empty();
   }
 
   private EffectOutcome attempt(LocalEffect effect) {
@@ -472,6 +517,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   /** Closes the sessions and the watch. The server keeps running. */
   @Override
   public void close() {
+    configuration.close();
     collector.close();
     catalog.close();
     marker.close();

@@ -21,8 +21,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +55,12 @@ public final class HostSettingsWatch {
   private SortedMap<String, Long> limits = new TreeMap<>();
   private List<ServerFinding> reviewed = List.of();
   private long reviewedIncarnation;
+  private long loadedVersion;
+  private boolean mustReload;
+  // Operators' requests: those that wait for a reload, and those that wait for the review after it.
+  private final Queue<CompletableFuture<List<ServerFinding>>> requested =
+      new ConcurrentLinkedQueue<>();
+  private final List<CompletableFuture<List<ServerFinding>>> reloading = new ArrayList<>();
   private @Nullable LocalServerSettings loaded;
   private Deadline next = Deadline.in(Duration.ZERO);
   private volatile Optional<String> refused = Optional.empty();
@@ -73,15 +83,51 @@ public final class HostSettingsWatch {
   /** Brings the running server up to date from time to time, and reviews it. */
   public void reconcile(LocalFacts facts) throws SQLException, IOException {
     LocalServerSettings wanted = instance.config();
-    if (next.hasPassed() || !wanted.equals(loaded) || reviewedIncarnation != facts.incarnation()) {
+    for (var request = requested.poll(); request != null; request = requested.poll()) {
+      reloading.add(request);
+      mustReload = true;
+    }
+    if (mustReload
+        || next.hasPassed()
+        || !wanted.equals(loaded)
+        || reviewedIncarnation != facts.incarnation()) {
       next = Deadline.in(INTERVAL);
-      if (load(wanted)) {
+      boolean reloads = load(wanted);
+      if (reloads) {
         next = Deadline.in(AFTER_RELOAD);
       }
       review(wanted);
       loaded = wanted;
       reviewedIncarnation = facts.incarnation();
+      if (!reloads) {
+        loadedVersion = wanted.cluster().version();
+        reloading.forEach(request -> request.complete(findings(facts)));
+        reloading.clear();
+      }
     }
+  }
+
+  /**
+   * Lets the next observation reload the server, and returns the findings after that; empty if none
+   * has done it in time. Call it from another thread.
+   */
+  public Optional<List<ServerFinding>> reload(Duration limit) {
+    CompletableFuture<List<ServerFinding>> request = new CompletableFuture<>();
+    requested.add(request);
+    Optional<List<ServerFinding>> found =
+        request
+            .thenApply(Optional::of)
+            .completeOnTimeout(Optional.empty(), limit.toMillis(), TimeUnit.MILLISECONDS)
+            .join();
+    requested.remove(request);
+    return found;
+  }
+
+  /** Returns the version of the cluster's configuration that the server has, or will start with. */
+  public long configurationVersion(LocalFacts facts) {
+    return isReviewed(facts) && loadedVersion > 0
+        ? loadedVersion
+        : instance.config().cluster().version();
   }
 
   private void review(LocalServerSettings wanted) throws SQLException, IOException {
@@ -145,9 +191,11 @@ public final class HostSettingsWatch {
   private boolean load(LocalServerSettings wanted) throws SQLException, IOException {
     SuperuserSession session = instance.session();
     HostOwnedFiles files = new HostOwnedFiles(wanted);
-    boolean settings = files.refresh();
-    boolean clients = rules.refresh(session, wanted);
-    boolean changed = settings || clients;
+    mustReload |= files.refresh(); // remembered, because the next steps may fail
+    mustReload |= rules.refresh(session, wanted);
+    mustReload |= ClientRulesFile.refreshUserMaps(session, wanted);
+    boolean changed = mustReload;
+    mustReload = false;
     if (changed) {
       instance.postmaster().ifPresent(postmaster -> postmaster.signal(Libc.SIGHUP));
     }

@@ -95,8 +95,9 @@ public final class DivergedServers implements AutoCloseable {
         c.replication(),
         c.parameters(),
         c.hba(),
+        c.ident(),
         c.roles(),
-        c.initdb(),
+        c.cluster(),
         times);
   }
 

@@ -90,8 +90,9 @@ class HostPlacesIT {
             c.replication(),
             c.parameters(),
             c.hba(),
+            c.ident(),
             c.roles(),
-            c.initdb(),
+            c.cluster(),
             c.times()));
     return server;
   }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.TestPorts;
+import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
@@ -65,10 +66,11 @@ public final class TestServer implements AutoCloseable {
         new LocalServerSettings.Login("primacy_replication", password(root, "replication")),
         Map.of("shared_buffers", "16MB", "max_connections", "40"),
         LocalServerSettings.DEFAULT_HBA,
+        List.of(),
         List.of(
             new LocalServerSettings.Role(
                 "app", password(root, "app"), "login", Optional.of("app"))),
-        LocalServerSettings.Initdb.DEFAULT,
+        ClusterConfiguration.DEFAULT,
         LocalServerSettings.Times.DEFAULT);
   }
 

@@ -356,8 +356,9 @@ public class CatalogReconcilerIT {
         new LocalServerSettings.Login(now.replication().user(), file),
         now.parameters(),
         now.hba(),
+        now.ident(),
         now.roles(),
-        now.initdb(),
+        now.cluster(),
         now.times());
   }
 }

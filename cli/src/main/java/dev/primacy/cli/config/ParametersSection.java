@@ -1,11 +1,13 @@
 package dev.primacy.cli.config;
 
 import dev.primacy.core.document.SpellingSuggestion;
+import dev.primacy.postgres.OwnedParameters;
 import dev.primacy.postgres.config.ParameterCheck;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -16,30 +18,6 @@ final class ParametersSection {
   private static final Pattern NAME =
       Pattern.compile("[A-Za-z_][A-Za-z0-9_]*(\\.[A-Za-z_][A-Za-z0-9_]*)?");
 
-  /** The parameters that Primacy sets itself, from the log or from other keys of the file. */
-  private static final List<String> OWNED =
-      List.of(
-          "synchronous_standby_names",
-          "synchronous_commit",
-          "fsync",
-          "data_sync_retry",
-          "primary_conninfo",
-          "primary_slot_name",
-          "restore_command",
-          "recovery_target_timeline",
-          "restart_after_crash",
-          "wal_retrieve_retry_interval",
-          "wal_receiver_status_interval",
-          "recovery_init_sync_method",
-          "listen_addresses",
-          "port",
-          "unix_socket_directories",
-          "hba_file",
-          "config_file",
-          "data_directory",
-          "hot_standby",
-          "password_encryption");
-
   private final Section section;
   private final ConfigurationProblems findings;
   private final SortedMap<String, String> parameters = new TreeMap<>();
@@ -49,39 +27,43 @@ final class ParametersSection {
     this.findings = findings;
   }
 
-  /**
-   * Returns the settings, by name in lower case.
-   *
-   * @param binDir where PostgreSQL's programs are
-   * @param runsPostgres whether this process may run them
-   */
-  static SortedMap<String, String> read(
-      Section section, Path binDir, boolean runsPostgres, ConfigurationProblems findings) {
+  static ParametersSection read(Section section, ConfigurationProblems findings) {
     ParametersSection reader = new ParametersSection(section, findings);
     section.names().forEach(reader::take);
-    if (runsPostgres && binDir.resolve("postgres").toFile().canExecute()) {
-      reader.check(binDir);
+    return reader;
+  }
+
+  /** Returns the settings, by name in lower case. */
+  SortedMap<String, String> values() {
+    return parameters;
+  }
+
+  /**
+   * Reports the settings that Primacy or PostgreSQL cannot use.
+   *
+   * @param runsPostgres whether this process may run PostgreSQL's programs
+   */
+  void check(LocalServerSettings config, boolean runsPostgres) {
+    OwnedParameters.conflicts(config).forEach(c -> report(c.parameter(), c.reason(), c.hint()));
+    if (runsPostgres && config.program("postgres").toFile().canExecute()) {
+      askPostgres(config.binDir(), OwnedParameters.removedFrom(config).parameters());
     }
-    return reader.parameters;
   }
 
   private void take(String written) {
     String name = written.toLowerCase(Locale.ROOT);
     String value = section.required(written, SettingType.TEXT);
-    if (OWNED.contains(name)) {
-      report(written, "is set by Primacy itself", "remove the line");
-    } else if (!NAME.matcher(written).matches()) {
+    if (!NAME.matcher(written).matches()) {
       report(written, "is not a valid parameter name", "correct or remove it");
-    } else if (name.equals("wal_level") && value.equals("minimal")) {
-      report(written, "'minimal' would make standbys impossible", "write replica or logical");
+
     } else {
       parameters.put(name, value);
     }
   }
 
-  private void check(Path binDir) {
+  private void askPostgres(Path binDir, Map<String, String> values) {
     try {
-      for (ParameterCheck.Refusal refusal : ParameterCheck.refusals(binDir, parameters)) {
+      for (ParameterCheck.Refusal refusal : ParameterCheck.refusals(binDir, values)) {
         report(refusal.parameter(), "PostgreSQL says: " + refusal.reason(), fix(refusal, binDir));
       }
     } catch (IOException e) {

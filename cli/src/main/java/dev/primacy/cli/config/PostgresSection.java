@@ -1,5 +1,6 @@
 package dev.primacy.cli.config;
 
+import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.id.Address;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -9,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
@@ -49,6 +49,8 @@ final class PostgresSection {
     Address replicationAddress =
         section.optional("replication_address", SettingType.ADDRESS, address);
     Path binDir = binDir();
+    Optional<ParametersSection> parameters =
+        section.section("parameters").map(s -> ParametersSection.read(s, findings));
     LocalServerSettings config =
         new LocalServerSettings(
             binDir,
@@ -62,11 +64,13 @@ final class PostgresSection {
             listen,
             admin(listen),
             replication(),
-            parameters(binDir),
+            parameters.map(ParametersSection::values).orElseGet(TreeMap::new),
             hba(),
+            ident(),
             List.of(),
-            LocalServerSettings.Initdb.DEFAULT,
+            ClusterConfiguration.DEFAULT,
             LocalServerSettings.Times.DEFAULT);
+    parameters.ifPresent(read -> read.check(config, role != CertificateRole.MANAGER));
     // Only check-config looks. An agent must start all the same, because its server may be running.
     if (role == CertificateRole.OPERATOR && !dataDir.equals(SettingType.PATH.placeholder())) {
       for (String line : ConfigurationFiles.otherDataDirectories(config)) {
@@ -130,12 +134,18 @@ final class PostgresSection {
     return LoginSection.read(section, "replication", "primacy_replication", isUsed, findings);
   }
 
-  private SortedMap<String, String> parameters(Path binDir) {
-    boolean runsPostgres = role != CertificateRole.MANAGER;
-    return section
-        .section("parameters")
-        .map(s -> ParametersSection.read(s, binDir, runsPostgres, findings))
-        .orElseGet(TreeMap::new);
+  private List<String> ident() {
+    List<String> lines = section.has("ident") ? section.list("ident", SettingType.TEXT) : List.of();
+    for (String line : lines) {
+      if (ClientRule.of(line).words().size() < 3) {
+        findings.add(
+            section.place("ident"),
+            section.key("ident"),
+            "'%s' is too short for pg_ident.conf".formatted(line),
+            "write: MAP SYSTEM-USER DATABASE-USER");
+      }
+    }
+    return lines;
   }
 
   private List<String> hba() {

@@ -5,9 +5,9 @@ import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.config.ConfigurationProblem;
 import dev.primacy.cli.config.HostConfiguration;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
@@ -44,10 +44,11 @@ public final class AgentCommand implements Runnable {
   }
 
   private String run(List<AgentSettings> all) throws IOException {
-    List<RunningAgent> agents = new ArrayList<>();
+    List<RunningAgent> agents = new CopyOnWriteArrayList<>();
     SystemdNotifier systemd = SystemdNotifier.ofProcess(all.size());
     for (AgentSettings settings : all) {
-      RunningAgent agent = RunningAgent.start(settings, systemd.loop(agents.size()));
+      RunningAgent agent =
+          RunningAgent.start(settings, systemd.loop(agents.size()), () -> reload(agents));
       agents.add(agent);
       DaemonCommand.closeOnSignal(agent::stop);
     }
@@ -60,7 +61,7 @@ public final class AgentCommand implements Runnable {
   }
 
   /** Reads the file again. With any mistake in it, nothing changes. */
-  private void reload(List<RunningAgent> agents) {
+  private synchronized void reload(List<RunningAgent> agents) {
     switch (HostConfiguration.agents(config.file(), context.environment())) {
       case HostConfiguration.Result.Good<List<AgentSettings>>(List<AgentSettings> all) ->
           agents.forEach(agent -> agent.reconfigure(all));

@@ -21,16 +21,19 @@ final class RunningAgent implements AutoCloseable {
 
   private final CompletableFuture<String> ended = new CompletableFuture<>();
   private final Runnable onLoopPass;
+  private final Runnable readHostFile;
   private AgentSettings settings;
   private @Nullable Agent agent;
 
-  private RunningAgent(AgentSettings settings, Runnable onLoopPass) {
+  private RunningAgent(AgentSettings settings, Runnable onLoopPass, Runnable readHostFile) {
+    this.readHostFile = readHostFile;
     this.onLoopPass = onLoopPass;
     this.settings = settings;
   }
 
-  static RunningAgent start(AgentSettings settings, Runnable onLoopPass) throws IOException {
-    RunningAgent running = new RunningAgent(settings, onLoopPass);
+  static RunningAgent start(AgentSettings settings, Runnable onLoopPass, Runnable readHostFile)
+      throws IOException {
+    RunningAgent running = new RunningAgent(settings, onLoopPass, readHostFile);
     running.startAgent();
     return running;
   }
@@ -41,7 +44,7 @@ final class RunningAgent implements AutoCloseable {
   }
 
   private synchronized void startAgent() throws IOException {
-    Agent started = Agent.start(settings, onLoopPass);
+    Agent started = Agent.start(settings, onLoopPass, readHostFile);
     agent = started;
     LOGGER.info(
         "cluster={} node={} version={} connects to the managers {}",

@@ -6,7 +6,6 @@ import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.cli.terminal.Amounts;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Says what an operator should know about a server, such as settings that differ from its host's
@@ -14,18 +13,9 @@ import java.util.Set;
  *
  * @param restart the command that restarts the server; all servers if several wait for a restart
  */
-record ServerFindingText(String node, String restart) {
+public record ServerFindingText(String cluster, String node, String restart) {
 
   private static final String ALTER_SYSTEM = "ALTER SYSTEM";
-
-  /** A standby with less than its primary had does not start, and each new primary was one. */
-  private static final Set<String> NEVER_LOWERED =
-      Set.of(
-          "max_connections",
-          "max_worker_processes",
-          "max_wal_senders",
-          "max_prepared_transactions",
-          "max_locks_per_transaction");
 
   /** Returns one line for each finding about the node's settings. */
   static List<String> of(ClusterStatus cluster, NodeStatus node) {
@@ -42,7 +32,8 @@ record ServerFindingText(String node, String restart) {
             .toList());
   }
 
-  private static List<String> of(
+  /** Returns one line for each of these findings. */
+  public static List<String> of(
       ClusterStatus cluster, NodeStatus node, List<ServerFinding> findings) {
     String which =
         cluster.getNodesList().stream().filter(ServerFindingText::waitsForRestart).count() > 1
@@ -50,7 +41,9 @@ record ServerFindingText(String node, String restart) {
             : "--node " + node.getName();
     ServerFindingText text =
         new ServerFindingText(
-            node.getName(), "primacy restart %s %s".formatted(cluster.getName(), which));
+            cluster.getName(),
+            node.getName(),
+            "primacy restart %s %s".formatted(cluster.getName(), which));
     return findings.stream().map(f -> node.getName() + ": " + text.of(f)).toList();
   }
 
@@ -65,7 +58,7 @@ record ServerFindingText(String node, String restart) {
           "%s is %s, and will be %s after a restart of PostgreSQL: %s"
               .formatted(f.getName(), f.getValue(), value(f.getOther()), restart);
       case SERVER_FINDING_KIND_OVERRIDDEN ->
-          "%s sets %s to %s, but primacy.yaml says %s; %s"
+          "%s sets %s to %s, but Primacy's configuration says %s; %s"
               .formatted(f.getCause(), f.getName(), f.getValue(), f.getOther(), undo(f));
       case SERVER_FINDING_KIND_CHANGED_BACK ->
           "%s was changed to %s by hand, and Primacy has changed it back to %s"
@@ -77,12 +70,13 @@ record ServerFindingText(String node, String restart) {
       case SERVER_FINDING_KIND_RAISED_TO_START ->
           "%s is %s instead of %s, because a standby must not have less than its primary had;"
                   .formatted(f.getName(), f.getValue(), value(f.getOther()))
-              + " write %s: %s into primacy.yaml on %s".formatted(f.getName(), f.getValue(), node);
+              + " to lower it, give all nodes the same value, then type: primacy restart %s --rolling"
+                  .formatted(cluster);
       case SERVER_FINDING_KIND_LOWER_THAN_PRIMARY ->
           "%s is %s, but %s on the primary %s, so this standby replays no more WAL: its readers see"
                   .formatted(f.getName(), f.getValue(), f.getOther(), f.getCause())
-              + " old rows, and a failover takes longer; write %s: %s into primacy.yaml on %s, then type: %s"
-                  .formatted(f.getName(), f.getOther(), node, restart);
+              + " old rows, and a failover takes longer; its agent restarts it with %s"
+                  .formatted(f.getOther());
       case SERVER_FINDING_KIND_UNREADABLE_SETTING ->
           "PostgreSQL ignores changes of its settings until this line is corrected: "
               + f.getCause();
@@ -90,6 +84,18 @@ record ServerFindingText(String node, String restart) {
           "PostgreSQL ignores changes of its client rules until this one is corrected: '%s': %s"
               .formatted(f.getOther(), f.getCause());
       case SERVER_FINDING_KIND_HOST_FILE_REFUSED -> "primacy.yaml was changed: " + f.getCause();
+      case SERVER_FINDING_KIND_CONFIGURATION_REFUSED ->
+          "cannot use version %s of the configuration, and %s: %s; correct this host, or type: primacy config edit %s"
+              .formatted(
+                  f.getOther(),
+                  f.getValue().equals("0")
+                      ? "does not start PostgreSQL"
+                      : "keeps version " + f.getValue(),
+                  f.getCause(),
+                  cluster);
+      case SERVER_FINDING_KIND_CONFIGURATION_BEHIND ->
+          "has not applied version %s of the configuration yet; it does so as soon as its agent runs and is not paused"
+              .formatted(f.getOther());
       case SERVER_FINDING_KIND_UNREAD_SLOT ->
           ("the replication slot %s keeps %s of WAL, and no program reads it; if it is no longer"
                   + " needed, run on %s: select pg_drop_replication_slot('%s')")
@@ -111,22 +117,12 @@ record ServerFindingText(String node, String restart) {
     };
   }
 
-  private static boolean isMore(String one, String other) {
-    return one.length() > other.length()
-        || (one.length() == other.length() && one.compareTo(other) > 0);
-  }
-
   private static String value(String value) {
     return value.isEmpty() ? "the default" : value;
   }
 
   private String undo(ServerFinding finding) {
-    if (NEVER_LOWERED.contains(finding.getName())
-        && isMore(finding.getValue(), finding.getOther())) {
-      return "it cannot be lowered while the cluster exists: write %s: %s into primacy.yaml on every"
-              .formatted(finding.getName(), finding.getValue())
-          + " host";
-    }
+
     return finding.getCause().equals(ALTER_SYSTEM)
         ? "to use that, run on %s: alter system reset %s; select pg_reload_conf()"
             .formatted(node, finding.getName())

@@ -110,6 +110,9 @@ final class AgentStream implements StreamObserver<AgentMessage> {
       case ANSWERED -> answered(message.getAnswered());
       case INSPECTED -> inspected(message.getInspected());
       case RECORD -> recordReceived(message.getRecord());
+      case CHECKED, RELOADED ->
+          Optional.ofNullable(key)
+              .ifPresent(from -> streams.configurations().answered(from, message));
       case CERTIFICATE -> certificate = Optional.of(message.getCertificate());
       case KIND_NOT_SET -> {} // from a newer build
     }

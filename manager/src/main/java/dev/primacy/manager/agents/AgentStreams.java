@@ -16,6 +16,7 @@ import dev.primacy.api.v1.TellRecord;
 import dev.primacy.api.v1.Welcome;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.AllClusters;
+import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.decision.AgentAcceptance;
@@ -35,6 +36,7 @@ import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.NodeStatusMapper;
 import dev.primacy.wire.OrderMapper;
 import dev.primacy.wire.ValueMapper;
@@ -88,13 +90,9 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   private final Metrics metrics;
   private final Supplier<LogStatus> group;
   private final PendingActivityQueries inspections = new PendingActivityQueries(this::send);
+  private final ConfigurationQuestions configurations = new ConfigurationQuestions(this::send);
   private final QuestionsToAgents<RecordCopy> records =
-      new QuestionsToAgents<>(
-          this::send,
-          number ->
-              ManagerMessage.newBuilder()
-                  .setTellRecord(TellRecord.newBuilder().setQuestion(number))
-                  .build());
+      new QuestionsToAgents<>(this::send, QuestionsToAgents.TIMEOUT);
   // Guarded by this; the newest stream of a node is the last of its list.
   private final SortedMap<Key, List<AgentStream>> streams = new TreeMap<>();
   // Guarded by this. Like the last report, they outlast the stream that brought them.
@@ -131,6 +129,18 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
     send(
         new Key(cluster, node),
         ManagerMessage.newBuilder().setOrder(OrderMapper.write(order)).build());
+  }
+
+  /** Sends an order together with the cluster's configuration. */
+  public void send(
+      ClusterId cluster, NodeId node, Order order, ClusterConfiguration configuration) {
+    send(
+        new Key(cluster, node),
+        ManagerMessage.newBuilder()
+            .setOrder(
+                OrderMapper.write(order).toBuilder()
+                    .setConfiguration(ConfigurationMapper.write(configuration)))
+            .build());
   }
 
   private void send(Key node, ManagerMessage message) {
@@ -178,6 +188,10 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
     return group.get();
   }
 
+  public ConfigurationQuestions configurations() {
+    return configurations;
+  }
+
   /** Returns the queries for other activity on the agents' servers. */
   public PendingActivityQueries inspections() {
     return inspections;
@@ -219,7 +233,13 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
    * nodes}, and empty for an agent that does not answer in time.
    */
   public List<Optional<RecordCopy>> records(ClusterId cluster, List<NodeId> nodes) {
-    return records.ask(cluster, nodes);
+    return records.ask(
+        cluster,
+        nodes,
+        number ->
+            ManagerMessage.newBuilder()
+                .setTellRecord(TellRecord.newBuilder().setQuestion(number))
+                .build());
   }
 
   void recordReceived(Key from, KeptRecord record) {

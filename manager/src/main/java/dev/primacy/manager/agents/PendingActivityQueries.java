@@ -18,13 +18,7 @@ public final class PendingActivityQueries {
   private final QuestionsToAgents<ServerActivity> questions;
 
   PendingActivityQueries(QuestionsToAgents.Sender sender) {
-    questions =
-        new QuestionsToAgents<>(
-            sender,
-            number ->
-                ManagerMessage.newBuilder()
-                    .setInspect(QueryActivity.newBuilder().setQuestion(number))
-                    .build());
+    questions = new QuestionsToAgents<>(sender, QuestionsToAgents.TIMEOUT);
   }
 
   /**
@@ -32,7 +26,13 @@ public final class PendingActivityQueries {
    * that does not answer in time.
    */
   public List<Optional<ServerActivity>> of(ClusterId cluster, List<NodeId> nodes) {
-    return questions.ask(cluster, nodes);
+    return questions.ask(
+        cluster,
+        nodes,
+        number ->
+            ManagerMessage.newBuilder()
+                .setInspect(QueryActivity.newBuilder().setQuestion(number))
+                .build());
   }
 
   void answered(AgentStreams.Key from, ActivityFound inspected) {

@@ -34,39 +34,40 @@ final class QuestionsToAgents<A> {
   private record PendingQuestion<A>(AgentStreams.Key node, CompletableFuture<Optional<A>> answer) {}
 
   private final Sender sender;
-  private final LongFunction<ManagerMessage> question;
+  private final Duration timeout;
   private final SecureRandom numbers = new SecureRandom();
   private final ConcurrentMap<Long, PendingQuestion<A>> open = new ConcurrentHashMap<>();
 
-  /**
-   * @param question creates the question with the given number; the agent repeats that number in
-   *     its answer
-   */
-  QuestionsToAgents(Sender sender, LongFunction<ManagerMessage> question) {
+  QuestionsToAgents(Sender sender, Duration timeout) {
     this.sender = sender;
-    this.question = question;
+    this.timeout = timeout;
   }
 
   /**
    * Asks all nodes at once. The answers are in the order of {@code nodes}, and empty for a node
    * that does not answer in time.
+   *
+   * @param question creates the question with the given number; the agent repeats that number in
+   *     its answer
    */
-  List<Optional<A>> ask(ClusterId cluster, List<NodeId> nodes) {
-    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+  List<Optional<A>> ask(
+      ClusterId cluster, List<NodeId> nodes, LongFunction<ManagerMessage> question) {
+    long deadline = System.nanoTime() + timeout.toNanos();
     List<CompletableFuture<Optional<A>>> answers =
-        nodes.stream().map(node -> ask(new AgentStreams.Key(cluster, node))).toList();
+        nodes.stream().map(node -> ask(new AgentStreams.Key(cluster, node), question)).toList();
     List<Optional<A>> found = new ArrayList<>();
     answers.forEach(answer -> found.add(await(answer, deadline)));
     return List.copyOf(found);
   }
 
-  private CompletableFuture<Optional<A>> ask(AgentStreams.Key node) {
+  private CompletableFuture<Optional<A>> ask(
+      AgentStreams.Key node, LongFunction<ManagerMessage> question) {
     long number = numbers.nextLong();
     CompletableFuture<Optional<A>> answer = new CompletableFuture<>();
     open.put(number, new PendingQuestion<>(node, answer));
     var _ =
         answer
-            .completeOnTimeout(Optional.empty(), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            .completeOnTimeout(Optional.empty(), timeout.toMillis(), TimeUnit.MILLISECONDS)
             .whenComplete((_, _) -> open.remove(number));
     sender.send(node, question.apply(number));
     return answer;

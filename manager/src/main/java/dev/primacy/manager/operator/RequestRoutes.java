@@ -11,6 +11,7 @@ import static dev.primacy.api.v1.OperatorServiceGrpc.getFailoverMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getGetConfigurationMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getHistoryMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getReinitNodeMethod;
+import static dev.primacy.api.v1.OperatorServiceGrpc.getReloadMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getRemoveNodeMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getRestartServerMethod;
 import static dev.primacy.api.v1.OperatorServiceGrpc.getResumeFailoversMethod;
@@ -88,6 +89,7 @@ public record RequestRoutes(
     router.add(getFailoverMethod(), new ForcedFailoverHandler(clusters)::handle);
     router.add(getResumeFailoversMethod(), new ResumeFailoversHandler(clusters)::handle);
     router.add(getRestartServerMethod(), new ServerRestartHandler(clusters, agents)::handle);
+    router.add(getReloadMethod(), new ReloadHandler(clusters, agents)::handle);
     router.add(getReinitNodeMethod(), new ReinitHandler(clusters)::handle);
     router.add(getRemoveNodeMethod(), new RemoveNodeHandler(clusters)::handle);
   }

@@ -19,7 +19,7 @@ import java.util.List;
 public final class ClientRulesFile {
 
   private static final String BEGIN =
-      "# BEGIN: Primacy writes these rules from this host's file (agent.postgres.hba)";
+      "# BEGIN: Primacy writes these rules from the cluster's configuration and this host's file";
   private static final String END =
       "# END: Primacy keeps the lines below this mark, and above the first one";
 
@@ -32,6 +32,9 @@ public final class ClientRulesFile {
   /** Updates the file. Returns whether the server has to load it. */
   public boolean refresh(SuperuserSession session, LocalServerSettings config)
       throws SQLException, IOException {
+    if (!config.knowsCluster()) {
+      return false;
+    }
     Path file = config.hbaFile();
     String before = DurableFiles.read(file).orElse("");
     String wanted = withRules(new HostOwnedFiles(config).clientRules(), before);
@@ -67,6 +70,19 @@ public final class ClientRulesFile {
                 .setOther(lines.get(row.getInt(1) - 1))
                 .setCause(row.getString(2))
                 .build());
+  }
+
+  /**
+   * Updates Primacy's part of {@code pg_ident.conf}. A server starts even with a bad line there.
+   * Returns whether the server has to load the file.
+   */
+  public static boolean refreshUserMaps(SuperuserSession session, LocalServerSettings config)
+      throws SQLException, IOException {
+    Path file = Path.of(session.<String>one("show ident_file", row -> row.getString(1)));
+    String before = DurableFiles.read(file).orElse("");
+    return config.knowsCluster()
+        && (!config.ident().isEmpty() || before.contains(BEGIN))
+        && DurableFiles.ensure(file, withRules(config.ident(), before));
   }
 
   /** Returns the rules that the server cannot read. */

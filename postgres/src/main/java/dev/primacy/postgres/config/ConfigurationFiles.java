@@ -15,6 +15,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -125,6 +127,33 @@ public final class ConfigurationFiles {
             wanted.stream().map(name -> config.parameters().getOrDefault(name, "")))
         .filter(value -> !value.isEmpty())
         .toList();
+  }
+
+  /** Returns the settings that are in force because of other files than Primacy's, by name. */
+  SortedMap<String, String> ofOtherFiles() {
+    SortedMap<String, String> values = new TreeMap<>();
+    lines.stream()
+        .filter(line -> !isOwn(line))
+        .forEach(line -> values.put(line.name(), line.value()));
+    return values;
+  }
+
+  /** Returns the place of each setting that comes after Primacy's file, and so overrides it. */
+  public static SortedMap<String, String> overriding(LocalServerSettings config) {
+    ConfigurationFiles files = new ConfigurationFiles(config, config.dataDir());
+    SortedMap<String, String> places = new TreeMap<>();
+    files.lines.stream()
+        .dropWhile(line -> !files.isOwn(line))
+        .filter(line -> !files.isOwn(line))
+        .forEach(line ->
+            places.put(
+                line.name(),
+                line.place().contains("/postgresql.auto.conf:") ? "ALTER SYSTEM" : line.place()));
+    return places;
+  }
+
+  private boolean isOwn(Line line) {
+    return line.place().startsWith(new HostOwnedFiles(config).ownConfFile() + ":");
   }
 
   /** Returns the included files and directories. */

@@ -25,10 +25,12 @@ public final class HostOwnedFiles {
 
   public static final String WAL_KEPT = "wal_keep_size";
 
+  private static final String SOCKETS = "unix_socket_directories";
   private static final String OWN_CONF = "primacy.conf";
   private static final String MAIN_CONF = "postgresql.conf";
   private static final String INCLUDE = "include_if_exists = ";
-  private static final String HEAD = "# Written by Primacy from this host's configuration file.\n";
+  private static final String HEAD =
+      "# Written by Primacy from the cluster's configuration and this host's file.\n";
 
   private final LocalServerSettings config;
 
@@ -94,7 +96,7 @@ public final class HostOwnedFiles {
    */
   public boolean refresh() throws IOException {
     Path own = ownConfFile();
-    return Files.exists(own) && DurableFiles.ensure(own, ownConf());
+    return config.knowsCluster() && Files.exists(own) && DurableFiles.ensure(own, ownConf());
   }
 
   /** Returns the path of the file with the settings of this host. */
@@ -143,19 +145,24 @@ public final class HostOwnedFiles {
     SortedMap<String, String> settings = new TreeMap<>();
     // So that a standby can follow again after a short absence.
     settings.put(WAL_KEPT, "1GB");
+    settings.putAll(new InitdbOptions(config).walSizes());
     settings.putAll(config.parameters());
     settings.putAll(needed());
     return settings;
   }
 
   /** Returns the settings without which the agent or the other nodes could not reach the server. */
-  private SortedMap<String, String> needed() {
+  public SortedMap<String, String> needed() {
     SortedMap<String, String> settings = new TreeMap<>();
     settings.put("listen_addresses", config.listen().host());
     settings.put("port", Integer.toString(config.listen().port()));
-    settings.put("unix_socket_directories", config.admin().socketDir().toString());
+    settings.put(
+        SOCKETS, config.parameters().getOrDefault(SOCKETS, config.admin().socketDir().toString()));
     settings.put("hot_standby", "on");
     settings.put("password_encryption", "scram-sha-256");
+    if (!new InitdbOptions(config).hasChecksums()) {
+      settings.put("wal_log_hints", "on"); // pg_rewind needs one of the two
+    }
     if (!config.hbaFileIsInside()) {
       settings.put("hba_file", config.hbaFile().toString());
     }

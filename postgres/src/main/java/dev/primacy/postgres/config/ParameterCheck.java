@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -57,13 +58,22 @@ public final class ParameterCheck {
 
   /** Returns the names of the parameters that belong into a configuration file. */
   public static List<String> names(Path binDir) throws IOException {
-    List<String> names = new ArrayList<>();
+    return describe(binDir, _ -> true);
+  }
+
+  /** Returns the names of the parameters that a server reads only when it starts. */
+  public static List<String> readAtStart(Path binDir) throws IOException {
+    return describe(binDir, line -> line.contains("\tpostmaster\t"));
+  }
+
+  private static List<String> describe(Path binDir, Predicate<String> wanted) throws IOException {
+    List<String> lines = new ArrayList<>();
     var _ =
         new ProgramRunner(List.of(binDir.resolve("postgres").toString(), "--describe-config"))
             .inEnglish()
-            .onLine(line -> names.add(line.split("\t", 2)[0]))
+            .onLine(lines::add)
             .run(Deadline.in(TIMEOUT));
-    return List.copyOf(names);
+    return lines.stream().filter(wanted).map(line -> line.split("\t", 2)[0]).toList();
   }
 
   /** Runs one check. Returns whether it has found another parameter that PostgreSQL refuses. */

@@ -1,6 +1,8 @@
 package dev.primacy.postgres.datadir;
 
+import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.PostgresConfiguration;
 import dev.primacy.core.id.Address;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -9,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The {@code agent.postgres} section of a host's configuration: the PostgreSQL server's directories
@@ -21,6 +24,7 @@ import java.util.TreeMap;
  *     server's start log
  * @param listen the address that the server binds to
  * @param roles roles that a new cluster gets beside Primacy's own
+ * @param cluster the cluster's configuration; version 0 if the agent does not know it
  */
 public record LocalServerSettings(
     Path binDir,
@@ -34,18 +38,24 @@ public record LocalServerSettings(
     Login replication,
     Map<String, String> parameters,
     List<String> hba,
+    List<String> ident,
     List<Role> roles,
-    Initdb initdb,
+    ClusterConfiguration cluster,
     Times times) {
 
   public LocalServerSettings {
     parameters = Collections.unmodifiableMap(new TreeMap<>(parameters));
     hba = List.copyOf(hba);
+    ident = List.copyOf(ident);
     roles = List.copyOf(roles);
   }
 
-  /** The client rules in {@code pg_hba.conf} of a new cluster, if the configuration names none. */
-  public static final List<String> DEFAULT_HBA = List.of("host all all samenet scram-sha-256");
+  /**
+   * The client rules if neither the host nor the cluster names any. The comment tells them from an
+   * operator's line.
+   */
+  public static final List<String> DEFAULT_HBA =
+      List.of("host all all samenet scram-sha-256 # as long as no hba is configured");
 
   /** The superuser's login: peer authentication on the socket in {@code socketDir}. */
   public record Admin(Path socketDir, String user, String database) {}
@@ -61,11 +71,6 @@ public record LocalServerSettings(
    */
   public record Role(
       String name, Path passwordFile, String attributes, Optional<String> database) {}
-
-  /** The settings of {@code initdb} that cannot be changed later. */
-  public record Initdb(String encoding, String locale) {
-    public static final Initdb DEFAULT = new Initdb("UTF8", "C.UTF-8");
-  }
 
   /**
    * Time limits of operations on the server.
@@ -95,6 +100,38 @@ public record LocalServerSettings(
 
   /** Returns these settings with others of the kind that a running agent can take over. */
   public LocalServerSettings with(Map<String, String> changedParameters, List<String> changedHba) {
+    return with(changedParameters, changedHba, ident, cluster);
+  }
+
+  /** Returns these settings with the parameters, client rules and user maps of {@code changed}. */
+  public LocalServerSettings withReloadable(LocalServerSettings changed) {
+    return with(changed.parameters, changed.hba, changed.ident, cluster);
+  }
+
+  /** Adds a cluster's configuration. This host's parameters win, and its lines come first. */
+  public LocalServerSettings in(ClusterConfiguration configuration) {
+    PostgresConfiguration common = configuration.postgres();
+    Map<String, String> all = new TreeMap<>(common.parameters());
+    all.putAll(parameters);
+    boolean dropsDefault =
+        hba.equals(DEFAULT_HBA) && (!common.hba().isEmpty() || configuration.version() == 0);
+    return with(
+        all,
+        dropsDefault ? common.hba() : Stream.concat(hba.stream(), common.hba().stream()).toList(),
+        Stream.concat(ident.stream(), common.ident().stream()).toList(),
+        configuration);
+  }
+
+  /** Without the cluster's configuration, the server's files must stay as they are. */
+  public boolean knowsCluster() {
+    return cluster.version() > 0;
+  }
+
+  private LocalServerSettings with(
+      Map<String, String> changedParameters,
+      List<String> changedHba,
+      List<String> changedIdent,
+      ClusterConfiguration changedCluster) {
     return new LocalServerSettings(
         binDir,
         dataDir,
@@ -107,8 +144,9 @@ public record LocalServerSettings(
         replication,
         changedParameters,
         changedHba,
+        changedIdent,
         roles,
-        initdb,
+        changedCluster,
         times);
   }
 

@@ -1,0 +1,67 @@
+package dev.primacy.agent;
+
+import dev.primacy.agent.server.LocalPostgres;
+import dev.primacy.api.v1.AgentMessage;
+import dev.primacy.api.v1.CheckConfiguration;
+import dev.primacy.api.v1.HostReloaded;
+import dev.primacy.api.v1.ReloadHost;
+import dev.primacy.wire.ConfigurationMapper;
+import java.time.Duration;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Answers requests to check a configuration and to reload. Each has its own thread, so that the
+ * agent's loop does not wait for it.
+ */
+final class ConfigurationResponder {
+
+  private static final int MAX_CONCURRENT = 16;
+  private static final Duration RELOAD_LIMIT = Duration.ofSeconds(4);
+
+  private final LocalPostgres server;
+  private final Runnable readHostFile;
+  private final Consumer<AgentMessage.Builder> answers;
+  private final Semaphore permits = new Semaphore(MAX_CONCURRENT);
+
+  ConfigurationResponder(
+      LocalPostgres server, Runnable readHostFile, Consumer<AgentMessage.Builder> answers) {
+    this.server = server;
+    this.readHostFile = readHostFile;
+    this.answers = answers;
+  }
+
+  void handle(CheckConfiguration question) {
+    answer(() ->
+        AgentMessage.newBuilder()
+            .setChecked(
+                server.check(ConfigurationMapper.read(question.getConfiguration())).toBuilder()
+                    .setQuestion(question.getQuestion())));
+  }
+
+  void handle(ReloadHost question) {
+    answer(() -> {
+      readHostFile.run();
+      return AgentMessage.newBuilder()
+          .setReloaded(
+              HostReloaded.newBuilder()
+                  .setQuestion(question.getQuestion())
+                  .setResult(server.reload(RELOAD_LIMIT)));
+    });
+  }
+
+  private void answer(Supplier<AgentMessage.Builder> work) {
+    if (permits.tryAcquire()) {
+      Thread.ofVirtual()
+          .name("configuration")
+          .start(() -> {
+            try {
+              answers.accept(work.get());
+            } finally {
+              permits.release();
+            }
+          });
+    }
+  }
+}

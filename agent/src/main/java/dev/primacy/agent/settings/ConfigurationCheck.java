@@ -1,0 +1,84 @@
+package dev.primacy.agent.settings;
+
+import dev.primacy.api.v1.ConfigurationChecked;
+import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.OwnedParameters;
+import dev.primacy.postgres.config.ConfigurationFiles;
+import dev.primacy.postgres.config.ParameterCheck;
+import dev.primacy.postgres.config.TrialStart;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/** Finds out what a configuration of the cluster would mean for this node. It changes nothing. */
+public record ConfigurationCheck(LocalInstance instance) {
+
+  // The agent passes it on the command line, and repeats it in postgresql.auto.conf.
+  private static final String FULL_PAGES = "full_page_writes";
+
+  /** Returns why this node cannot use the configuration. */
+  Optional<String> problem(ClusterConfiguration configuration) {
+    LocalServerSettings wanted = instance.hostSettings().in(configuration);
+    Optional<String> conflict =
+        OwnedParameters.conflicts(wanted).stream()
+            .findFirst()
+            .map(c -> "parameters.%s %s (%s)".formatted(c.parameter(), c.reason(), c.hint()));
+    try {
+      return conflict.isPresent()
+          ? conflict
+          : TrialStart.problem(OwnedParameters.removedFrom(wanted));
+    } catch (IOException e) {
+      return Optional.of(failed(e));
+    }
+  }
+
+  /** Returns the answer for an operator who wants to change to this configuration. */
+  public ConfigurationChecked of(ClusterConfiguration proposed) {
+    ConfigurationChecked.Builder answer = ConfigurationChecked.newBuilder();
+    Optional<String> problem = problem(proposed);
+    try {
+      return (problem.isPresent() ? answer.setProblem(problem.get()) : addEffects(proposed, answer))
+          .build();
+    } catch (IOException e) {
+      return answer.setProblem(failed(e)).build();
+    }
+  }
+
+  private ConfigurationChecked.Builder addEffects(
+      ClusterConfiguration proposed, ConfigurationChecked.Builder answer) throws IOException {
+    LocalServerSettings host = instance.hostSettings();
+    Map<String, String> before = parameters(instance.config().cluster());
+    Map<String, String> after = parameters(proposed);
+    SortedSet<String> changed = new TreeSet<>(before.keySet());
+    changed.addAll(after.keySet());
+    changed.removeIf(name -> Objects.equals(before.get(name), after.get(name)));
+    Map<String, String> overriding = ConfigurationFiles.overriding(host);
+    overriding.remove(FULL_PAGES);
+    host.parameters().keySet().forEach(name -> overriding.putIfAbsent(name, "the host's file"));
+    List<String> readAtStart = ParameterCheck.readAtStart(host.binDir());
+    for (String name : changed) {
+      if (overriding.containsKey(name)) {
+        answer.addOverridden("%s is overridden by %s".formatted(name, overriding.get(name)));
+      } else if (readAtStart.contains(name) || name.equals(FULL_PAGES)) {
+        answer.addNeedsRestart(name);
+      }
+    }
+    return answer;
+  }
+
+  private Map<String, String> parameters(ClusterConfiguration configuration) {
+    return OwnedParameters.removedFrom(
+            instance.hostSettings().with(Map.of(), List.of()).in(configuration))
+        .parameters();
+  }
+
+  private static String failed(IOException e) {
+    return "PostgreSQL cannot check it: " + e.getMessage();
+  }
+}

@@ -1,0 +1,214 @@
+package dev.primacy.agent.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.api.v1.ConfigurationChecked;
+import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.PostgresConfiguration;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.RecoveryGeneration;
+import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.node.LocalEffect.Clone;
+import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
+import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.wal.Timeline;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** A node checks the cluster's configuration with its own PostgreSQL, uses it, and keeps it. */
+@ExtendWith(OrdinaryUser.class)
+class ClusterConfigurationIT {
+
+  private static final AgentMemory ENROLLED =
+      new AgentMemory(true, OrderStamp.NONE, new Goal.Detached(), 0, 0, 0, Epoch.NONE, 0, 0);
+
+  private TestCluster cluster;
+
+  @BeforeEach
+  void begin() throws IOException {
+    cluster = new TestCluster();
+  }
+
+  @AfterEach
+  void end() throws IOException {
+    cluster.close();
+  }
+
+  @Test
+  void aCheckNamesEachKindOfMistake() throws Exception {
+    TestServer server = cluster.primary("a");
+    server.local.reconfigure(server.config.with(Map.of(), List.of()));
+    Map<String, String> mistakes =
+        Map.ofEntries(
+            Map.entry("wrok_mem=1MB", "unrecognized"),
+            Map.entry("work_mem=much", "invalid value"),
+            Map.entry("fsync=off", "set by Primacy itself, to 'on'"),
+            Map.entry("port=1", "agent.postgres.listen"),
+            Map.entry("max_connections=2", "must be less than"),
+            Map.entry("shared_buffers=7TB", "shared memory"),
+            Map.entry("shared_preload_libraries=nosuch", "not installed"),
+            Map.entry("session_preload_libraries=nosuch", "not installed"),
+            Map.entry(
+                "shared_preload_libraries=auto_explain;auto_explain.log_analyze=7", "Boolean"),
+            Map.entry("ssl=on", "server.crt"),
+            Map.entry(
+                "hba=host all all 10.0.0.0/99 md5",
+                "hba: 'host all all 10.0.0.0/99 md5': invalid CIDR"),
+            Map.entry("hba=hostssl all all all md5", "SSL is disabled"),
+            Map.entry("ident=map /( app", "invalid regular expression"),
+            Map.entry("ident=map app", "missing entry"));
+    assertThat(mistakes.entrySet())
+        .allSatisfy(mistake ->
+            assertThat(server.local.check(version(2, mistake.getKey())).getProblem())
+                .contains(mistake.getValue()));
+  }
+
+  @Test
+  void aCheckAcceptsAPastedListAndSaysWhatWouldNotApplyAtOnce() throws Exception {
+    TestServer server = cluster.primary("a");
+    server.execute("alter system set work_mem = '5MB'");
+
+    ConfigurationChecked checked =
+        server.local.check(
+            version(
+                2,
+                "work_mem=6MB;shared_buffers=20MB;wal_level=hot_standby;fsync=true;hot_standby=on;password_encryption=scram-sha-256;listen_addresses=localhost;include_dir=conf.d;logging_collector=on;port=%d;data_directory=%s/"
+                    .formatted(server.config.listen().port(), server.config.dataDir())));
+
+    assertThat(checked.getProblem()).isEmpty();
+    assertThat(checked.getNeedsRestartList()).containsExactly("logging_collector", "wal_level");
+    assertThat(checked.getOverriddenList())
+        .containsExactly(
+            "shared_buffers is overridden by the host's file",
+            "work_mem is overridden by ALTER SYSTEM");
+  }
+
+  @Test
+  void theHostComesFirstAndTheLastUsableVersionSurvivesARestart() throws Exception {
+    TestServer server = cluster.primary("a");
+    server.local.reconfigure(
+        server.config.with(server.config.parameters(), List.of("host all all 10.1.0.0/16 reject")));
+    offer(
+        server,
+        0,
+        10,
+        version(
+            2,
+            "work_mem=6MB;shared_buffers=20MB;hba=host all all 10.2.0.0/16 md5;ident=people ann app"));
+    awaitVersion(server, 2);
+    assertThat(server.sql("show work_mem")).isEqualTo("6MB");
+    assertThat(
+            server.sql(
+                "select string_agg(address, ' ') from pg_hba_file_rules where address <> 'all'"))
+        .isEqualTo("10.1.0.0 10.2.0.0");
+    assertThat(server.sql("select sys_name from pg_ident_file_mappings")).isEqualTo("ann");
+
+    offer(server, 0, 11, version(3, "work_mem=7MB;shared_preload_libraries=nosuch"));
+    assertThat(server.details().getFindingsList()).anyMatch(f -> f.getCause().contains("nosuch"));
+    server.does(new Stop());
+    server.restartAgent();
+    server.local.configuration().load(ENROLLED);
+    offer(server, 0, 9, version(1, "work_mem=5MB"));
+    server.does(new StartDetached());
+    assertThat(server.sql("show work_mem")).isEqualTo("6MB");
+    assertThat(server.sql("show shared_buffers")).isEqualTo("16MB");
+
+    // Recovered managers count, even with a lower version, and the former ones no longer do.
+    offer(server, 1, 1, version(1, "work_mem=8MB"));
+    offer(server, 0, 12, version(4, "work_mem=9MB"));
+    awaitVersion(server, 1);
+    assertThat(server.sql("show work_mem")).isEqualTo("8MB");
+
+    // Without its state file, an agent leaves the settings alone, and follows any new cluster.
+    server.restartAgent();
+    server.local.configuration().load(AgentMemory.UNENROLLED);
+    awaitVersion(server, 0);
+    assertThat(server.config.dataDir().resolve("primacy.conf")).content().contains("8MB");
+    offer(server, 0, 1, version(1, "work_mem=3MB"));
+    awaitVersion(server, 1);
+  }
+
+  @Test
+  void aBadLocaleCanBeCorrectedAndARewindWorksWithUnusualOptions() throws Exception {
+    TestServer old = cluster.server("a");
+    TestServer next = cluster.server("b");
+    next.local.configuration().load(AgentMemory.UNENROLLED);
+    ClusterConfiguration bad = version(2, "initdb.locale=xx_XX");
+    offer(old, 0, 1, bad);
+    offer(next, 0, 1, bad);
+    old.refuses(new CreateDatabaseCluster(1));
+    assertThat(old.facts().trouble().orElseThrow()).contains("invalid locale name");
+
+    ClusterConfiguration unusual =
+        version(
+            3,
+            "initdb.locale=C;initdb.encoding=LATIN1;initdb.data_checksums=false;initdb.wal_segsize=2;initdb.locale_provider=icu;initdb.icu_locale=de-DE");
+    offer(old, 0, 2, unusual);
+    old.does(new CreateDatabaseCluster(1));
+    old.does(new LocalEffect.LoadRule(2, DurabilityRule.NONE_REQUIRED));
+    assertThat(
+            old.sql(
+                "select string_agg(setting, ' ' order by name) from pg_settings where name in ('data_checksums', 'server_encoding', 'wal_segment_size')"))
+        .isEqualTo("off LATIN1 2097152");
+    old.execute("create table public.t as select 1 as i");
+    next.does(new Clone(old.address(), 3));
+    next.refuses(new StartDetached());
+    offer(next, 0, 2, unusual);
+    next.does(new StartDetached());
+    TestCluster.await().until(() -> next.standby().settled());
+    next.does(
+        new LocalEffect.Promote(Timeline.of(new Epoch(2), 4), 4, DurabilityRule.NONE_REQUIRED));
+    old.execute("insert into public.t select generate_series(1, 50000)");
+    next.execute("insert into public.t values (2)");
+    old.does(new Stop());
+
+    old.does(new LocalEffect.Rewind(next.address(), 5));
+    old.does(new StartDetached());
+    TestCluster.attach(old, next, 6);
+    TestCluster.await().until(() -> old.sql("select sum(i) from public.t").equals("3"));
+  }
+
+  private static void offer(
+      TestServer server, long generation, long index, ClusterConfiguration configuration) {
+    server
+        .local
+        .configuration()
+        .offer(
+            new OrderStamp(new RecoveryGeneration(generation, 0), Epoch.NONE, 1, index),
+            Optional.of(configuration));
+    server.local.configuration().update();
+  }
+
+  private static void awaitVersion(TestServer server, long version) {
+    TestCluster.await().until(() -> server.details().getConfigurationVersion() == version);
+  }
+
+  private static ClusterConfiguration version(long version, String settings) {
+    SortedMap<String, String> parameters = new TreeMap<>();
+    SortedMap<String, String> initdb = new TreeMap<>();
+    for (String setting : settings.split(";", -1)) {
+      String[] parts = setting.split("=", 2);
+      (setting.startsWith("initdb.") ? initdb : parameters)
+          .put(parts[0].replace("initdb.", ""), parts[1]);
+    }
+    List<String> hba = Stream.ofNullable(parameters.remove("hba")).toList();
+    List<String> ident = Stream.ofNullable(parameters.remove("ident")).toList();
+    return new ClusterConfiguration(
+        version, Policy.QUORUM, new PostgresConfiguration(parameters, hba, ident, initdb));
+  }
+}

@@ -1,0 +1,66 @@
+package dev.primacy.manager.agents;
+
+import dev.primacy.api.v1.AgentMessage;
+import dev.primacy.api.v1.CheckConfiguration;
+import dev.primacy.api.v1.ConfigurationChecked;
+import dev.primacy.api.v1.ManagerMessage;
+import dev.primacy.api.v1.NodeReload;
+import dev.primacy.api.v1.ReloadHost;
+import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.wire.ConfigurationMapper;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Asks agents to check a configuration, or to reload. The answers are in the order of the nodes,
+ * and empty for a node that does not answer in time.
+ */
+public final class ConfigurationQuestions {
+
+  // The agents run PostgreSQL's programs for these answers.
+  private static final Duration TIMEOUT = Duration.ofSeconds(8);
+
+  private final QuestionsToAgents<ConfigurationChecked> checks;
+  private final QuestionsToAgents<NodeReload> reloads;
+
+  ConfigurationQuestions(QuestionsToAgents.Sender sender) {
+    checks = new QuestionsToAgents<>(sender, TIMEOUT);
+    reloads = new QuestionsToAgents<>(sender, TIMEOUT);
+  }
+
+  public List<Optional<ConfigurationChecked>> check(
+      ClusterId cluster, List<NodeId> nodes, ClusterConfiguration proposed) {
+    return checks.ask(
+        cluster,
+        nodes,
+        number ->
+            ManagerMessage.newBuilder()
+                .setCheck(
+                    CheckConfiguration.newBuilder()
+                        .setQuestion(number)
+                        .setConfiguration(ConfigurationMapper.write(proposed)))
+                .build());
+  }
+
+  public List<Optional<NodeReload>> reload(ClusterId cluster, List<NodeId> nodes) {
+    return reloads.ask(
+        cluster,
+        nodes,
+        number ->
+            ManagerMessage.newBuilder()
+                .setReload(ReloadHost.newBuilder().setQuestion(number))
+                .build());
+  }
+
+  void answered(AgentStreams.Key from, AgentMessage answer) {
+    if (answer.hasChecked()) {
+      checks.answered(from, answer.getChecked().getQuestion(), Optional.of(answer.getChecked()));
+    } else {
+      reloads.answered(
+          from, answer.getReloaded().getQuestion(), Optional.of(answer.getReloaded().getResult()));
+    }
+  }
+}

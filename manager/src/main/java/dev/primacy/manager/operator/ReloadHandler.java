@@ -1,0 +1,36 @@
+package dev.primacy.manager.operator;
+
+import dev.primacy.api.v1.NodeReload;
+import dev.primacy.api.v1.ReloadRequest;
+import dev.primacy.api.v1.ReloadResponse;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.manager.agents.AgentStreams;
+import dev.primacy.manager.control.ReplicatedClusters;
+import java.util.List;
+import java.util.Optional;
+
+/** Handles requests to read the hosts' files again and to reload PostgreSQL. */
+record ReloadHandler(ReplicatedClusters clusters, AgentStreams agents) {
+
+  ReloadResponse handle(ReloadRequest request) {
+    ClusterState state = clusters.view(request.getCluster()).state();
+    List<NodeId> nodes =
+        request.getNode().isEmpty()
+            ? state.nodes().ids()
+            : List.of(ReplicatedClusters.node(state, request.getNode()));
+    List<NodeId> asked = nodes.stream().filter(agents.connected(state.id())::contains).toList();
+    List<Optional<NodeReload>> answers = agents.configurations().reload(state.id(), asked);
+    ReloadResponse.Builder response = ReloadResponse.newBuilder();
+    for (NodeId node : nodes) {
+      Optional<NodeReload> answer =
+          asked.contains(node) ? answers.get(asked.indexOf(node)) : Optional.empty();
+      response.addNodes(
+          answer
+              .map(NodeReload::toBuilder)
+              .orElseGet(() -> NodeReload.newBuilder().setProblem("its agent does not answer"))
+              .setNode(node.name()));
+    }
+    return response.build();
+  }
+}
