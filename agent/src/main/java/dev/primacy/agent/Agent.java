@@ -19,6 +19,7 @@ import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.NodeController;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.order.Order;
 import dev.primacy.fencing.AgentStateFile;
@@ -393,6 +394,7 @@ public final class Agent implements AutoCloseable {
   }
 
   private void publish(AgentReport made) {
+    server.remoteApply(made.memory().goal().asPrimary().map(Goal.BePrimary::remoteApply));
     AgentReport report = made.with(nodeSettings); // a reload may have changed the tags
 
     ServerDetails details =

@@ -60,7 +60,8 @@ public record LogStatus(
    *     first report
    * @param matched highest log index up to which its log equals the leader's; only a leader knows
    *     it
-   * @param silentMillis time since its last answer, in milliseconds; only a leader knows it
+   * @param silentMillis time since its last answer, in milliseconds, without what a longer election
+   *     timeout adds between two heartbeats; only a leader knows it
    */
   public record Member(
       ManagerId id,

@@ -29,10 +29,10 @@ public final class RaftSettings {
 
   private RaftSettings() {}
 
-  public static RaftSettings of(Member self, Path storage, Path removed) {
+  public static RaftSettings of(Member self, Path storage, Path removed, ElectionTimeout timeout) {
     RaftSettings settings = new RaftSettings();
     settings.place(self, storage, removed);
-    settings.elect();
+    settings.elect(timeout);
     settings.prove();
     settings.write();
     settings.snapshot();
@@ -60,23 +60,35 @@ public final class RaftSettings {
         "a full disk is found out by the failed write");
   }
 
-  private void elect() {
+  private void elect(ElectionTimeout timeout) {
     // These timeouts are for silent leaders. LeaderCrashDetector notices sooner when a leader's
     // process ends.
-    set("raft.server.rpc.timeout.min", "700ms", "above the pauses of a saturated machine");
-    set("raft.server.rpc.timeout.max", "1100ms", "a silent leader is replaced within 2.4 s");
-    set("raft.server.rpc.first-election.timeout.min", "700ms", "as above");
-    set("raft.server.rpc.first-election.timeout.max", "1100ms", "as above");
-    set("raft.server.rpc.request.timeout", "1s", "a silent peer must not hold a candidate for 3 s");
-    set("raft.server.rpc.slowness.timeout", "5s", "only a notification");
-    set("raft.server.notification.no-leader.timeout", "3s", "only a notification");
+    set(
+        "raft.server.rpc.timeout.min",
+        timeout.scale(700) + "ms",
+        "above the pauses of a saturated machine");
+    set(
+        "raft.server.rpc.timeout.max",
+        timeout.scale(1100) + "ms",
+        "by default, a silent leader is replaced within 2.4 s");
+    set("raft.server.rpc.first-election.timeout.min", timeout.scale(700) + "ms", "as above");
+    set("raft.server.rpc.first-election.timeout.max", timeout.scale(1100) + "ms", "as above");
+    set(
+        "raft.server.rpc.request.timeout",
+        timeout.stretch(1_000) + "ms",
+        "a silent peer must not hold a candidate for 3 s");
+    set("raft.server.rpc.slowness.timeout", timeout.stretch(5_000) + "ms", "only a notification");
+    set(
+        "raft.server.notification.no-leader.timeout",
+        timeout.stretch(3_000) + "ms",
+        "only a notification");
     set(
         "raft.server.leaderelection.pre-vote",
         true,
         "a returning member must not depose the leader");
     set(
         "raft.server.leaderelection.leader.step-down.wait-time",
-        "2s",
+        timeout.stretch(2_000) + "ms",
         "a leader that was paused longer steps down; one without a majority may stand again so soon");
     set(
         "raft.server.leaderelection.member.majority-add",
@@ -86,7 +98,10 @@ public final class RaftSettings {
         "raft.server.staging.catchup.gap",
         10,
         "a new member votes when it has all but the last entries");
-    set("raft.server.staging.timeout", "10s", "a new member has just been started");
+    set(
+        "raft.server.staging.timeout",
+        timeout.stretch(10_000) + "ms",
+        "a new member has just been started");
     set("raft.server.sleep.deviation.threshold", "300ms", "what counts as a pause of the process");
     set(
         "raft.server.close.threshold",

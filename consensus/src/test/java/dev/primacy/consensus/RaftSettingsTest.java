@@ -8,8 +8,11 @@ import dev.primacy.core.id.ManagerId;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys;
@@ -24,7 +27,8 @@ final class RaftSettingsTest {
       RaftSettings.of(
           Member.first(new ManagerId("m1"), "127.0.0.1:7401", "127.0.0.1:7400"),
           Path.of("/data"),
-          Path.of("/gone"));
+          Path.of("/gone"),
+          ElectionTimeout.DEFAULT);
 
   @Test
   void everySettingIsOneThatRatisKnows() throws IllegalAccessException {
@@ -87,11 +91,28 @@ final class RaftSettingsTest {
     assertThat(RaftServerConfigKeys.Log.unsafeFlushEnabled(p)).isFalse();
     assertThat(RaftServerConfigKeys.Log.useMemory(p)).isFalse();
     assertThat(RaftServerConfigKeys.LeaderElection.preVote(p)).isTrue();
-    assertThat(
-            RaftServerConfigKeys.Rpc.timeoutMax(p)
-                .toLong(java.util.concurrent.TimeUnit.MILLISECONDS))
+    assertThat(RaftServerConfigKeys.Rpc.timeoutMax(p).toLong(TimeUnit.MILLISECONDS))
         .isEqualTo(1100);
     assertThat(RaftServerConfigKeys.Log.Appender.bufferByteLimit(p).getSize())
         .isEqualTo(512 * 1024);
+  }
+
+  @Test
+  void theLimitsGrowWithTheElectionTimeout() {
+    RaftProperties p =
+        RaftSettings.of(
+                Member.first(new ManagerId("m1"), "127.0.0.1:7401", "127.0.0.1:7400"),
+                directory,
+                directory,
+                new ElectionTimeout(Duration.ofSeconds(7)))
+            .properties();
+
+    assertThat(
+            Stream.of(
+                    RaftServerConfigKeys.Rpc.timeoutMin(p),
+                    RaftServerConfigKeys.Rpc.timeoutMax(p),
+                    RaftServerConfigKeys.Rpc.requestTimeout(p))
+                .map(limit -> limit.toLong(TimeUnit.SECONDS)))
+        .containsExactly(7L, 11L, 10L);
   }
 }

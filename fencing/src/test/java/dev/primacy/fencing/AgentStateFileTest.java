@@ -64,8 +64,9 @@ class AgentStateFileTest {
             41,
             DurabilityRule.any(1, List.of(grant, new SyncStandbyGrant(new NodeId("n3"), 18))),
             40,
-            false,
-            Optional.of(Duration.ofSeconds(30))),
+            Optional.empty(),
+            Optional.of(Duration.ofSeconds(30)),
+            true),
         new Goal.BePrimary(
             new Epoch(6),
             PrimaryEpoch.Origin.REINSTATED,
@@ -91,8 +92,9 @@ class AgentStateFileTest {
                 41,
                 DurabilityRule.any(1, List.of(grant)),
                 40,
-                false,
-                Optional.of(Duration.ofMillis(1_500))),
+                Optional.empty(),
+                Optional.of(Duration.ofMillis(1_500)),
+                true),
             77),
         new Goal.StopPrimary(),
         new Goal.Rebuild(44, "pg1.example:5432", 18, true));

@@ -19,6 +19,7 @@ import dev.primacy.manager.control.RecordCopies;
 import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
+import dev.primacy.monitor.ConnectionProbe;
 import dev.primacy.monitor.Prober;
 import dev.primacy.wire.ApiEnums;
 import java.time.Clock;
@@ -128,11 +129,17 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
   }
 
   private void probe(ClusterId cluster, NodeId node) {
+    ConnectionProbe limits =
+        log.state()
+            .find(cluster)
+            .map(state -> ConnectionProbe.forDelay(state.policy().times().silent()))
+            .orElse(ConnectionProbe.DEFAULT);
     long since = System.nanoTime();
     address(cluster, node)
         .ifPresent(address ->
             prober.probe(
                 address,
+                limits,
                 result -> {
                   metrics.time(
                       ManagerMetric.PROBE,

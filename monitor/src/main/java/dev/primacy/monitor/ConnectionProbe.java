@@ -49,6 +49,17 @@ public record ConnectionProbe(Duration connect, Duration total) {
   private static final String PARAMETERS =
       "user\0primacy_probe\0database\0postgres\0application_name\0primacy-probe\0\0";
 
+  /**
+   * The probe for a primary that is waited for so long. Its limits at most double, because the next
+   * result must be there while the last one counts.
+   */
+  public static ConnectionProbe forDelay(Duration delay) {
+    long usual = DEFAULT.total.toMillis();
+    long millis = Math.clamp(delay.toMillis() / 4, usual, 2 * usual);
+    return new ConnectionProbe(
+        DEFAULT.connect.plusMillis(millis - usual), Duration.ofMillis(millis));
+  }
+
   /** Probes {@code address}. The result is empty if it says nothing about the server. */
   public Optional<Answer> of(Address address) {
     long began = System.nanoTime();

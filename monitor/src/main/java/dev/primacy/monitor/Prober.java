@@ -8,8 +8,8 @@ import dev.primacy.core.time.MonoTime;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * Probes servers over new connections for a manager, each in its own virtual thread. It limits the
@@ -22,18 +22,18 @@ public final class Prober {
 
   private final ManagerId observer;
   private final HostNames names = new HostNames();
-  private final Function<Address, Optional<Answer>> probeOnce;
+  private final BiFunction<ConnectionProbe, Address, Optional<Answer>> probeOnce;
   private final Semaphore permits = new Semaphore(MAX_CONCURRENT);
   private final ConcurrentHashMap<Address, Boolean> busy = new ConcurrentHashMap<>();
 
   public Prober(ManagerId observer) {
-    this(observer, ConnectionProbe.DEFAULT::of);
+    this(observer, ConnectionProbe::of);
   }
 
   /**
    * @param probeOnce probes one address once, within a time limit
    */
-  Prober(ManagerId observer, Function<Address, Optional<Answer>> probeOnce) {
+  Prober(ManagerId observer, BiFunction<ConnectionProbe, Address, Optional<Answer>> probeOnce) {
     this.observer = observer;
     this.probeOnce = probeOnce;
   }
@@ -42,7 +42,7 @@ public final class Prober {
    * Begins a probe and passes its result to {@code result} later. Does nothing if this address is
    * already being probed or too many probes are running.
    */
-  public void probe(Address address, Consumer<ProbeResult> result) {
+  public void probe(Address address, ConnectionProbe limits, Consumer<ProbeResult> result) {
     if (busy.putIfAbsent(address, true) != null) {
       return;
     }
@@ -56,7 +56,7 @@ public final class Prober {
           try {
             names
                 .last(address)
-                .flatMap(probeOnce)
+                .flatMap(found -> probeOnce.apply(limits, found))
                 .ifPresent(a -> result.accept(new ProbeResult(observer, a, now())));
           } finally {
             permits.release();

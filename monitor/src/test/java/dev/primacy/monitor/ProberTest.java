@@ -22,7 +22,8 @@ class ProberTest {
   @Test
   void saysWhatItSawAndWhoSawIt() {
     List<dev.primacy.core.observation.ProbeResult> seen = new CopyOnWriteArrayList<>();
-    new Prober(M1, _ -> Optional.of(Answer.REFUSED)).probe(ONE, seen::add);
+    new Prober(M1, (_, _) -> Optional.of(Answer.REFUSED))
+        .probe(ONE, ConnectionProbe.DEFAULT, seen::add);
     await().until(() -> seen.size() == 1);
     assertThat(seen.getFirst().observer()).isEqualTo(M1);
     assertThat(seen.getFirst().answer()).isEqualTo(Answer.REFUSED);
@@ -36,7 +37,7 @@ class ProberTest {
     Prober prober =
         new Prober(
             M1,
-            _ -> {
+            (_, _) -> {
               probeCalls.incrementAndGet();
               try {
                 hold.await();
@@ -45,10 +46,10 @@ class ProberTest {
               }
               return Optional.of(Answer.TIMED_OUT);
             });
-    prober.probe(ONE, seen::add);
+    prober.probe(ONE, ConnectionProbe.DEFAULT, seen::add);
     await().until(() -> probeCalls.get() == 1);
-    prober.probe(ONE, seen::add);
-    prober.probe(TWO, seen::add);
+    prober.probe(ONE, ConnectionProbe.DEFAULT, seen::add);
+    prober.probe(TWO, ConnectionProbe.DEFAULT, seen::add);
     await().until(() -> probeCalls.get() == 2);
     hold.countDown();
     await().until(() -> seen.size() == 2);

@@ -46,7 +46,7 @@ public final class ClusterStatusMapper {
             builder
                 .setEpoch(primaryEpoch.epoch().number())
                 .setPrimary(primaryEpoch.primary().name())
-                .setDurability(durability(state.primaryEpochs().getLast())));
+                .setDurability(durability(state.primaryEpochs().getLast(), state.policy())));
     StalledCommits.of(view).map(ClusterStatusMapper::commitWait).ifPresent(builder::setCommitWait);
     state.systemId().ifPresent(id -> builder.setSystemId(Long.toUnsignedString(id)));
     waiting.map(ApiEnums.NO_ACTION_REASON::write).ifPresent(builder::setWaiting);
@@ -86,8 +86,12 @@ public final class ClusterStatusMapper {
         .build();
   }
 
-  private static Durability durability(PrimaryEpoch primaryEpoch) {
-    Durability.Builder builder = Durability.newBuilder();
+  private static Durability durability(PrimaryEpoch primaryEpoch, Policy policy) {
+    Durability.Builder builder =
+        Durability.newBuilder()
+            .setLeasePending(
+                primaryEpoch.rules().stream()
+                    .anyMatch(r -> !r.lease().equals(policy.leaseFor(r.rule()))));
     for (LoggedDurabilityRule rule : primaryEpoch.rules()) {
       switch (rule.stage()) {
         case ACTIVE -> {

@@ -124,10 +124,13 @@ public final class OrderMapper {
         primary.getNumber(),
         ValueMapper.read(primary.getRule()),
         primary.getDecision(),
-        primary.getLeased(),
+        primary.hasLeaseMillis()
+            ? Optional.of(Duration.ofMillis(primary.getLeaseMillis()))
+            : Optional.empty(),
         primary.hasIsolationLimitNanos()
             ? Optional.of(Duration.ofNanos(primary.getIsolationLimitNanos()))
-            : Optional.empty());
+            : Optional.empty(),
+        primary.getRemoteApply());
   }
 
   private static Goal read(BeStandby standby) {
@@ -144,6 +147,7 @@ public final class OrderMapper {
   private static BePrimary write(Goal.BePrimary primary) {
     var builder = BePrimary.newBuilder();
     primary.isolationLimit().map(Duration::toNanos).ifPresent(builder::setIsolationLimitNanos);
+    primary.lease().map(Duration::toMillis).ifPresent(builder::setLeaseMillis);
     return builder
         .setEpoch(primary.epoch().number())
         .setOrigin(ApiEnums.ORIGIN.write(primary.origin()))
@@ -152,7 +156,7 @@ public final class OrderMapper {
         .setNumber(primary.number())
         .setRule(ValueMapper.write(primary.rule()))
         .setDecision(primary.decision())
-        .setLeased(primary.leased())
+        .setRemoteApply(primary.remoteApply())
         .build();
   }
 

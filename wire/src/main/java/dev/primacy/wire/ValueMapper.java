@@ -7,6 +7,7 @@ import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
@@ -118,6 +119,17 @@ public final class ValueMapper {
         settings.getZone());
   }
 
+  public static dev.primacy.api.v1.Policy.LeaseTerms write(LeaseTerms terms) {
+    return dev.primacy.api.v1.Policy.LeaseTerms.newBuilder()
+        .setLength(write(terms.length()))
+        .setMargin(write(terms.margin()))
+        .build();
+  }
+
+  public static LeaseTerms read(dev.primacy.api.v1.Policy.LeaseTerms terms) {
+    return new LeaseTerms(read(terms.getLength()), read(terms.getMargin()));
+  }
+
   public static dev.primacy.api.v1.Policy write(Policy policy) {
     var builder =
         dev.primacy.api.v1.Policy.newBuilder()
@@ -131,28 +143,20 @@ public final class ValueMapper {
         .getBudgetBuilder()
         .setFailovers(policy.budget().failovers())
         .setCalm(write(policy.budget().calm()));
-    policy
-        .lease()
-        .ifPresent(lease ->
-            builder
-                .getLeaseBuilder()
-                .setLength(write(lease.length()))
-                .setMargin(write(lease.margin())));
+    policy.lease().map(ValueMapper::write).ifPresent(builder::setLease);
     policy.isolationLimit().map(ValueMapper::write).ifPresent(builder::setIsolationLimit);
     return builder.build();
   }
 
   public static Policy read(dev.primacy.api.v1.Policy policy) {
-    var lease = policy.getLease();
+
     return new Policy(
         policy.getRequired(),
         read(policy.getAsyncFallback()),
         policy.getLossBoundBytes(),
         ApiEnums.AUTOMATION.read(policy.getAutomation()),
         read(policy.getTimes()),
-        policy.hasLease()
-            ? Optional.of(new Policy.Lease(read(lease.getLength()), read(lease.getMargin())))
-            : Optional.empty(),
+        policy.hasLease() ? Optional.of(read(policy.getLease())) : Optional.empty(),
         new Policy.Budget(policy.getBudget().getFailovers(), read(policy.getBudget().getCalm())),
         policy.hasIsolationLimit()
             ? Optional.of(read(policy.getIsolationLimit()))

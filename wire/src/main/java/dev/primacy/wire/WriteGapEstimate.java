@@ -59,8 +59,7 @@ public final class WriteGapEstimate {
     Optional<Wait> fallback =
         view.state()
             .policy()
-            .asyncFallback()
-            .waitWith(view.state().nodes().size() - 1)
+            .fallbackAfter(view.state().nodes().size() - 1)
             .map(limit ->
                 new Wait(
                     followed.map(Wait::node).orElse(candidate),

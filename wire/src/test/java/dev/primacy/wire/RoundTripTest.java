@@ -60,8 +60,9 @@ class RoundTripTest {
             41,
             DurabilityRule.any(1, List.of(grant)),
             40,
-            false,
-            Optional.of(Duration.ofSeconds(30))),
+            Optional.empty(),
+            Optional.of(Duration.ofSeconds(30)),
+            true),
         new Goal.BePrimary(
             new Epoch(6),
             PrimaryEpoch.Origin.REINSTATED,
@@ -86,8 +87,9 @@ class RoundTripTest {
                 41,
                 DurabilityRule.any(1, List.of(grant)),
                 40,
-                false,
-                Optional.of(Duration.ofMillis(1_500))),
+                Optional.empty(),
+                Optional.of(Duration.ofMillis(1_500)),
+                true),
             77),
         new Goal.StopPrimary(),
         new Goal.Rebuild(44, "pg1:5432", 18, true));

@@ -283,6 +283,11 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     return result.build();
   }
 
+  /** Takes over {@code synchronous.remote_apply}; empty unless the node is to be primary. */
+  public void remoteApply(Optional<Boolean> wanted) {
+    catalog.remoteApply(wanted);
+  }
+
   /** Takes over a changed tag {@code acknowledge}. May be called from any thread. */
   public void mayAcknowledge(boolean may) {
     replayUnblocker.mayAcknowledge(may);

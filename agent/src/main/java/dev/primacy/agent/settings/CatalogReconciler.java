@@ -62,6 +62,7 @@ public final class CatalogReconciler implements AutoCloseable {
   private volatile @Nullable SuperuserSession session;
   private volatile Optional<String> trouble = Optional.empty();
   private volatile long incarnation;
+  private volatile Optional<Boolean> remoteApply = Optional.empty();
   private int failures; // one check at a time uses it
 
   public CatalogReconciler(LocalServerSettings config, EpochMarkerTable marker) {
@@ -86,6 +87,11 @@ public final class CatalogReconciler implements AutoCloseable {
     return trouble;
   }
 
+  /** Sets what the next check makes of {@link RemoteApply}; if empty, it stays as it is. */
+  public void remoteApply(Optional<Boolean> wanted) {
+    remoteApply = wanted;
+  }
+
   /** Leaves the processor to the first commits of a new primary. */
   public void postpone() {
     checks.postpone(PAUSE);
@@ -94,6 +100,10 @@ public final class CatalogReconciler implements AutoCloseable {
   private void check(long forIncarnation) {
     try {
       SuperuserSession open = open();
+      Optional<Boolean> wanted = remoteApply;
+      if (wanted.isPresent()) {
+        RemoteApply.ensure(open, wanted.get());
+      }
       List<String> found = new ArrayList<>();
       reviewLogin(open).ifPresent(found::add);
       role.review(open).ifPresent(found::add);

@@ -2,11 +2,13 @@ package dev.primacy.cli.config;
 
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.units.Units;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.config.ManagerSettings.Peer;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -15,6 +17,13 @@ import java.util.TreeMap;
 
 /** Reads the manager's settings from the {@code manager} section of a host's configuration file. */
 final class ManagerSection {
+
+  // With more, an election could outlast the time for which commands wait for the managers.
+  private static final SettingType<Duration> ELECTION_TIMEOUT =
+      new SettingType<>(
+          "write a time from 300ms to 10s",
+          ManagerSettings.DEFAULT_ELECTION_TIMEOUT,
+          text -> Units.parseTime(text).filter(t -> t.toMillis() >= 300 && t.toMillis() <= 10_000));
 
   private ManagerSection() {}
 
@@ -32,6 +41,11 @@ final class ManagerSection {
         network.requireBindable(peer.http(), entry.place("http"), entry.key("http"));
       }
     }
+    Section raft = section.requiredSection("raft");
+    Duration electionTimeout =
+        raft.optional(
+            "election_timeout", ELECTION_TIMEOUT, ManagerSettings.DEFAULT_ELECTION_TIMEOUT);
+    raft.reportUnknown();
     boolean isGroup = checkGroup(section, id, peers, findings);
     section.reportUnknown();
     return isGroup
@@ -40,7 +54,8 @@ final class ManagerSection {
                 id,
                 dataDir,
                 peers,
-                network.certificate(new CertificateHolder(CertificateRole.MANAGER, id.name()))))
+                network.certificate(new CertificateHolder(CertificateRole.MANAGER, id.name())),
+                electionTimeout))
         : Optional.empty();
   }
 

@@ -45,6 +45,8 @@ final class StalledCommitsText {
       case ABSENCE_NOT_CONNECTED -> "is not connected to the primary (%s)".formatted(state);
       case ABSENCE_CATCHING_UP -> "is still catching up";
       case ABSENCE_NOT_FLUSHING -> "does not confirm that WAL has reached its disk";
+      case ABSENCE_NOT_REPLAYING ->
+          "has not replayed them, which synchronous.remote_apply requires";
       case ABSENCE_UNSPECIFIED, UNRECOGNIZED -> "does not acknowledge them";
     };
   }
@@ -64,6 +66,11 @@ final class StalledCommitsText {
     String until =
         "writes continue when enough standbys acknowledge them (%d needed)"
             .formatted(wait.getRequired());
+    if (wait.getMissingList().stream()
+        .anyMatch(m -> m.getAbsence() == Absence.ABSENCE_NOT_REPLAYING)) {
+      return until
+          + "; on these standbys, look for a paused replay (select pg_wal_replay_resume()), recovery_min_apply_delay and long queries";
+    }
     if (first.isEmpty()) {
       return cluster.getNodesList().stream()
           .filter(n -> wait.getMissingCount() == 0 && n.getState().equals(SILENT))

@@ -20,6 +20,7 @@ import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** The output of the {@code status} command: each cluster with its nodes, then the managers. */
@@ -78,6 +79,7 @@ public final class StatusText {
   private void addCluster(ClusterStatus cluster, boolean managed) {
     lines.add(head(cluster, managed));
     lines.add("  " + durability(cluster));
+    notInForce(cluster).ifPresent(line -> lines.add("  " + style.paint(Tone.UNSETTLED, line)));
     if (cluster.hasCommitWait()) {
       StalledCommitsText.of(cluster).forEach(line -> lines.add("  " + style.paint(Tone.BAD, line)));
     }
@@ -180,6 +182,26 @@ public final class StatusText {
     return cluster.getPhase() == Phase.PHASE_STEADY;
   }
 
+  /** Says how the durability rule in force differs from the configured one. */
+  private static Optional<String> notInForce(ClusterStatus cluster) {
+    Durability rule = cluster.getDurability();
+    int configured = cluster.getPolicy().getRequired();
+    if (cluster.hasPolicy() && !rule.getRule().isEmpty() && rule.getRequired() != configured) {
+      return Optional.of(
+          "synchronous.standbys is %d, but %d is in force until %s"
+              .formatted(
+                  configured,
+                  rule.getRequired(),
+                  rule.getRequired() < configured
+                      ? "enough standbys have caught up"
+                      : "the primary has loaded the change"));
+    }
+    return rule.getLeasePending()
+        ? Optional.of(
+            "the changed lease (failover.on_managers_lost, failover.delay) is not in force until the primary confirms it")
+        : Optional.empty();
+  }
+
   private static String durability(ClusterStatus cluster) {
     Durability durability = cluster.getDurability();
     String pending =
@@ -199,9 +221,12 @@ public final class StatusText {
     if (durability.getSyncStandbysCount() == 0) {
       return "writes hang, because no standby can acknowledge them yet" + pending;
     }
-    return "commits wait for %d of (%s)%s"
+    return "commits wait for %d of (%s)%s%s"
         .formatted(
-            durability.getRequired(), String.join(" ", durability.getSyncStandbysList()), pending);
+            durability.getRequired(),
+            String.join(" ", durability.getSyncStandbysList()),
+            cluster.getPolicy().getRemoteApply() ? " to replay them" : "",
+            pending);
   }
 
   private Cell[] cells(ClusterStatus cluster, NodeStatus node) {

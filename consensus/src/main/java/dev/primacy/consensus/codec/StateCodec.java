@@ -262,6 +262,7 @@ final class StateCodec {
             .setRule(ValueMapper.write(rule.rule()))
             .setStage(STAGE.write(rule.stage()));
     rule.floor().ifPresent(floor -> builder.setFloor(write(floor)));
+    rule.lease().map(ValueMapper::write).ifPresent(builder::setLease);
     return builder.build();
   }
 
@@ -270,7 +271,8 @@ final class StateCodec {
         rule.getNumber(),
         ValueMapper.read(rule.getRule()),
         STAGE.read(rule.getStage()),
-        rule.hasFloor() ? Optional.of(read(rule.getFloor())) : Optional.empty());
+        rule.hasFloor() ? Optional.of(read(rule.getFloor())) : Optional.empty(),
+        rule.hasLease() ? Optional.of(ValueMapper.read(rule.getLease())) : Optional.empty());
   }
 
   static StateProto.Floor write(Floor floor) {

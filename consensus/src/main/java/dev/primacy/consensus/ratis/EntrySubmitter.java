@@ -1,5 +1,6 @@
 package dev.primacy.consensus.ratis;
 
+import dev.primacy.consensus.ElectionTimeout;
 import dev.primacy.consensus.Member;
 import dev.primacy.consensus.RaftSettings;
 import dev.primacy.consensus.SubmissionResult;
@@ -50,10 +51,13 @@ final class EntrySubmitter implements AutoCloseable {
   private final AtomicLong calls = new AtomicLong();
   private final ExecutorService sender;
   private final RaftServer server;
+  private final long deadlineMillis;
   private final RaftGroupId group;
   private final RaftEvents<?> events;
 
-  EntrySubmitter(RaftServer server, RaftGroupId group, RaftEvents<?> events) {
+  EntrySubmitter(
+      RaftServer server, RaftGroupId group, RaftEvents<?> events, ElectionTimeout timeout) {
+    deadlineMillis = timeout.stretch(DEADLINE_MILLIS);
     this.server = server;
     this.group = group;
     this.events = events;
@@ -82,7 +86,7 @@ final class EntrySubmitter implements AutoCloseable {
     return answer
         .copy()
         .completeOnTimeout(
-            new Unknown<>("no answer in time"), DEADLINE_MILLIS, TimeUnit.MILLISECONDS)
+            new Unknown<>("no answer in time"), deadlineMillis, TimeUnit.MILLISECONDS)
         .minimalCompletionStage();
   }
 

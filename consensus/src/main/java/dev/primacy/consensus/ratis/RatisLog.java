@@ -1,6 +1,7 @@
 package dev.primacy.consensus.ratis;
 
 import dev.primacy.consensus.AppliedState;
+import dev.primacy.consensus.ElectionTimeout;
 import dev.primacy.consensus.GroupChangeResult;
 import dev.primacy.consensus.LogListener;
 import dev.primacy.consensus.LogStatus;
@@ -62,6 +63,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
       RaftDirectory directory,
       ReplicatedStateMachine<E, S, R> machine,
       Optional<TlsFiles> tls,
+      ElectionTimeout timeout,
       MemberTestHooks hooks)
       throws IOException {
     this.directory = directory;
@@ -74,8 +76,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
             new KnownLeader(this::server, directory.group().getGroupId()),
             hooks::portProbe,
             new LeaderCrashCheckClient(tls));
-    server = build(directory, replicated, crashDetector, tls, hooks);
-    submissions = new EntrySubmitter(server, directory.group().getGroupId(), events);
+    server = build(directory, replicated, crashDetector, tls, timeout, hooks);
+    submissions = new EntrySubmitter(server, directory.group().getGroupId(), events, timeout);
     confirmations = new LeadershipConfirmer(() -> submissions.submit(entries.confirmation()));
     admin = new RaftGroupAdmin(server, directory.group().getGroupId());
   }
@@ -87,19 +89,23 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
    * @throws IOException if the address cannot be bound or the data on disk cannot be used
    */
   public static <E, S, R> RatisLog<E, S, R> open(
-      RaftDirectory directory, ReplicatedStateMachine<E, S, R> machine, Optional<TlsFiles> tls)
+      RaftDirectory directory,
+      ReplicatedStateMachine<E, S, R> machine,
+      Optional<TlsFiles> tls,
+      ElectionTimeout timeout)
       throws IOException {
-    return open(directory, machine, tls, new MemberTestHooks() {});
+    return open(directory, machine, tls, timeout, new MemberTestHooks() {});
   }
 
   public static <E, S, R> RatisLog<E, S, R> open(
       RaftDirectory directory,
       ReplicatedStateMachine<E, S, R> machine,
       Optional<TlsFiles> tls,
+      ElectionTimeout timeout,
       MemberTestHooks hooks)
       throws IOException {
     keepRatisFromExiting();
-    RatisLog<E, S, R> log = create(directory, machine, tls, hooks);
+    RatisLog<E, S, R> log = create(directory, machine, tls, timeout, hooks);
     try {
       log.server.start();
       directory.formed();
@@ -118,10 +124,11 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
       RaftDirectory directory,
       ReplicatedStateMachine<E, S, R> machine,
       Optional<TlsFiles> tls,
+      ElectionTimeout timeout,
       MemberTestHooks hooks)
       throws IOException {
     try {
-      return new RatisLog<>(directory, machine, tls, hooks);
+      return new RatisLog<>(directory, machine, tls, timeout, hooks);
     } catch (IOException | RuntimeException e) {
       directory.close();
       throw e;
@@ -150,6 +157,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
       RatisStateMachine<?, ?, ?> replicated,
       LeaderCrashDetector crashDetector,
       Optional<TlsFiles> tls,
+      ElectionTimeout timeout,
       MemberTestHooks hooks)
       throws IOException {
     Parameters parameters = new Parameters();
@@ -170,7 +178,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
         .setServerId(RaftPeerId.valueOf(directory.self().peerId()))
         .setGroup(directory.group())
         .setOption(StartupOption.RECOVER)
-        .setProperties(hooks.properties(directory.settings()))
+        .setProperties(hooks.properties(directory.settings(timeout)))
         .setParameters(parameters)
         .setStateMachine(replicated)
         .build();

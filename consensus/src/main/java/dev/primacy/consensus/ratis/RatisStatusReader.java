@@ -1,5 +1,6 @@
 package dev.primacy.consensus.ratis;
 
+import dev.primacy.consensus.ElectionTimeout;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.LogStatus.Role;
 import dev.primacy.consensus.Member;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
@@ -19,6 +21,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.LifeCycle;
 
 /**
@@ -46,7 +49,7 @@ final class RatisStatusReader {
     for (CommitInfoProto commit : division.getCommitInfos()) {
       commits.put(RaftPeerId.valueOf(commit.getServer().getId()), commit.getCommitIndex());
     }
-    Map<RaftPeerId, Follower> followers = followers(info);
+    Map<RaftPeerId, Follower> followers = followers(info, extraHeartbeatMillis(server));
     RaftConfiguration members = division.getRaftConf();
     return new LogStatus(
         role(info),
@@ -91,10 +94,20 @@ final class RatisStatusReader {
         : OptionalLong.empty();
   }
 
+  /**
+   * Ratis sends a heartbeat after half the election timeout. A follower that was not asked is not
+   * silent.
+   */
+  private static long extraHeartbeatMillis(RaftServer server) {
+    long timeout =
+        RaftServerConfigKeys.Rpc.timeoutMin(server.getProperties()).toLong(TimeUnit.MILLISECONDS);
+    return Math.max(0, timeout - ElectionTimeout.DEFAULT.value().toMillis()) / 2;
+  }
+
   private record Follower(OptionalLong matched, long silentMillis) {}
 
   /** Combines two lists of followers. Ratis reads them one after the other, so they may differ. */
-  private static Map<RaftPeerId, Follower> followers(DivisionInfo info) {
+  private static Map<RaftPeerId, Follower> followers(DivisionInfo info, long extraMillis) {
     if (info.getCurrentRole() != RaftPeerRole.LEADER) {
       return Map.of();
     }
@@ -108,7 +121,7 @@ final class RatisStatusReader {
               : OptionalLong.empty();
       followers.put(
           RaftPeerId.valueOf(heard.get(i).getId().getId()),
-          new Follower(match, heard.get(i).getLastRpcElapsedTimeMs()));
+          new Follower(match, Math.max(0, heard.get(i).getLastRpcElapsedTimeMs() - extraMillis)));
     }
     return followers;
   }

@@ -1,5 +1,6 @@
 package dev.primacy.consensus.storage;
 
+import dev.primacy.consensus.ElectionTimeout;
 import dev.primacy.consensus.Member;
 import dev.primacy.consensus.RaftSettings;
 import dev.primacy.consensus.storage.MemberIdentity.Stage;
@@ -314,8 +315,8 @@ public final class RaftDirectory implements AutoCloseable {
     return identity.raftGroup();
   }
 
-  public RaftSettings settings() {
-    return RaftSettings.of(self(), root.resolve("raft"), root.resolve("removed"));
+  public RaftSettings settings(ElectionTimeout timeout) {
+    return RaftSettings.of(self(), root.resolve("raft"), root.resolve("removed"), timeout);
   }
 
   /** Records that Ratis' own directory is complete. If it is missing later, it was lost. */

@@ -3,6 +3,7 @@ package dev.primacy.consensus.ratis;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.primacy.consensus.CounterMachine;
+import dev.primacy.consensus.ElectionTimeout;
 import dev.primacy.consensus.LogListener;
 import dev.primacy.consensus.Member;
 import dev.primacy.consensus.RaftSettings;
@@ -51,6 +52,7 @@ public final class MemberProcess implements LogListener<Long> {
             ready,
             CounterMachine.RIGHT,
             Optional.empty(),
+            ElectionTimeout.DEFAULT,
             withTimeout(Integer.parseInt(args[2])))) {
       log.addListener(new MemberProcess(log));
       submitLines(log);

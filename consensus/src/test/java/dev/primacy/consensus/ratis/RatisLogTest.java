@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.consensus.CounterMachine;
+import dev.primacy.consensus.ElectionTimeout;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.LogStatus.Role;
 import dev.primacy.consensus.Member;
@@ -199,8 +200,12 @@ final class RatisLogTest {
           List.of(Member.first(self, "127.0.0.1:" + taken.getLocalPort(), "127.0.0.1:1"));
       Ready ready = (Ready) RaftDirectory.bootstrap(elsewhere, self, alone, 1);
 
-      assertThatThrownBy(
-              () -> RatisLog.open(ready.directory(), CounterMachine.RIGHT, Optional.empty()))
+      assertThatThrownBy(() ->
+              RatisLog.open(
+                  ready.directory(),
+                  CounterMachine.RIGHT,
+                  Optional.empty(),
+                  ElectionTimeout.DEFAULT))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("cannot take part in the group");
 

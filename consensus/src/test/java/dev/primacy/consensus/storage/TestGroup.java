@@ -3,6 +3,7 @@ package dev.primacy.consensus.storage;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.consensus.CounterMachine;
+import dev.primacy.consensus.ElectionTimeout;
 import dev.primacy.consensus.GroupChangeResult;
 import dev.primacy.consensus.Member;
 import dev.primacy.consensus.Recorder;
@@ -181,7 +182,8 @@ public final class TestGroup implements AutoCloseable {
       throws IOException {
     Running started =
         new Running(
-            RatisLog.open(directory, machine, Optional.empty(), network.around(id)),
+            RatisLog.open(
+                directory, machine, Optional.empty(), ElectionTimeout.DEFAULT, network.around(id)),
             new Recorder<>());
     started.log().addListener(started.heard());
     running.put(id, started);

@@ -3,6 +3,7 @@ package dev.primacy.core.candidate;
 import static dev.primacy.core.safeguard.Safeguard.ASYNC_FLOOR;
 import static dev.primacy.core.safeguard.Safeguard.COMPLETENESS_BEFORE_CHOICE;
 import static dev.primacy.core.safeguard.Safeguard.FENCE_BEFORE_CHOICE;
+import static dev.primacy.core.safeguard.Safeguard.LEASE_KNOWN_TO_PRIMARY;
 import static dev.primacy.core.safeguard.Safeguard.PRIMARY_DATA_INTACT;
 import static dev.primacy.core.safeguard.Safeguard.PROVE_EVERY_EPOCH;
 import static dev.primacy.core.safeguard.Safeguard.PROVE_PENDING_RULES;
@@ -144,7 +145,7 @@ public final class CandidateProof {
       return Optional.of(
           new FencingEvidence.AgentConfirmed(primaryEpoch.epoch(), primaryEpoch.primary()));
     }
-    return quorum && isLeaseOver(primaryEpoch.primary())
+    return quorum && isLeaseOver(primaryEpoch)
         ? Optional.of(
             new FencingEvidence.LeaseExpired(primaryEpoch.epoch(), primaryEpoch.primary(), counts))
         : statement.fence(primaryEpoch);
@@ -152,14 +153,15 @@ public final class CandidateProof {
 
   /**
    * Whether the node's lease has expired, so that its agent must have stopped the server. Only that
-   * agent knows whether it did. So the policy must allow leases, and the expiry does not count if
-   * another observer has just reached the server.
+   * agent knows whether it did. So the agent must be known to need a lease, and the expiry does not
+   * count if another observer has just reached the server.
    *
    * <p>With W = 0, detaching standbys takes nothing from the primary. Until its lease expires, it
    * may acknowledge commits that a successor would never receive.
    */
-  private boolean isLeaseOver(NodeId node) {
-    if (view.state().policy().lease().isEmpty()) {
+  private boolean isLeaseOver(PrimaryEpoch primaryEpoch) {
+    NodeId node = primaryEpoch.primary();
+    if (!primaryEpoch.isBoundByLease() && safeguards.isOn(LEASE_KNOWN_TO_PRIMARY)) {
       return false;
     }
     boolean awaited = leaseAwaited && isBegun() && safeguards.isOn(WAIT_FOR_LEASE_EXPIRY);

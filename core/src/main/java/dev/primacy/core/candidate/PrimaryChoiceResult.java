@@ -207,7 +207,7 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
   public static int required(ClusterState state, boolean planned, int followers) {
     Policy policy = state.policy();
     int standbys = state.nodes().size() - 1;
-    boolean mayDegrade = !planned && policy.asyncFallback().waitWith(standbys).isPresent();
+    boolean mayDegrade = !planned && policy.fallbackAfter(standbys).isPresent();
     return mayDegrade ? Math.min(policy.required(), followers) : policy.required();
   }
 

@@ -29,6 +29,7 @@ import dev.primacy.core.cluster.ReplicatedCommand.ResumeFailovers;
 import dev.primacy.core.cluster.ReplicatedCommand.StopPrimary;
 import dev.primacy.core.cluster.ReplicatedCommand.UpdateSettings;
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
@@ -59,9 +60,11 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /**
  * The replicated record of one cluster. It changes only in {@link #apply}, which never throws.
@@ -145,15 +148,30 @@ public record ClusterState(
   }
 
   /**
-   * Whether the primary needs a lease: the policy has one, and a rule with W = 0 may be in effect.
-   * A reinstated primary keeps the rules of its earlier primary epoch until it has loaded the new
+   * The lease that the primary needs: that of its newest rule with W = 0 that may be in effect. A
+   * reinstated primary keeps the rules of its earlier primary epoch until it has loaded the new
    * one.
    */
+  public Optional<LeaseTerms> lease(NodeId primary) {
+    return asyncRules(primary).reduce((_, newer) -> newer).flatMap(LoggedDurabilityRule::lease);
+  }
+
   public boolean isLeased(NodeId primary) {
-    return policy().lease().isPresent()
-        && primaryEpochs.stream()
-            .filter(r -> r.primary().equals(primary))
-            .anyMatch(PrimaryEpoch::mayBeAsync);
+    return lease(primary).isPresent();
+  }
+
+  /** The longest lease that the primary may hold. It may not have heard of a shorter one yet. */
+  public Optional<LeaseTerms> longestLease(NodeId primary) {
+    return asyncRules(primary)
+        .flatMap(r -> r.lease().stream())
+        .max(Comparator.comparing(LeaseTerms::withMargin));
+  }
+
+  private Stream<LoggedDurabilityRule> asyncRules(NodeId primary) {
+    return primaryEpochs.stream()
+        .filter(r -> r.primary().equals(primary))
+        .flatMap(r -> r.rules().stream())
+        .filter(r -> r.rule().isAsync());
   }
 
   /** How many more automatic failovers happen without a delay; may be negative. */
@@ -469,7 +487,8 @@ public record ClusterState(
               index,
               DurabilityRule.NONE_REQUIRED,
               ACTIVE,
-              Optional.of(new LoggedDurabilityRule.Floor.FirstWal(Timeline.FIRST)));
+              Optional.of(new LoggedDurabilityRule.Floor.FirstWal(Timeline.FIRST)),
+              before.policy().lease());
       primaryEpochs.add(
           new PrimaryEpoch(
               epoch,
@@ -614,7 +633,9 @@ public record ClusterState(
               own,
               choice.position(),
               choice.lineage(),
-              List.of(new LoggedDurabilityRule(index, rule, ACTIVE, floor)),
+              List.of(
+                  new LoggedDurabilityRule(
+                      index, rule, ACTIVE, floor, before.policy().leaseFor(rule))),
               false));
       operation = new Promoting(choice, index);
       replaceLastRecord(history.getLast().chosen(choice, losses));
@@ -640,7 +661,9 @@ public record ClusterState(
         }
       }
       List<LoggedDurabilityRule> rules = new ArrayList<>(primaryEpoch.rules());
-      rules.add(new LoggedDurabilityRule(index, rule, PENDING, Optional.empty()));
+      rules.add(
+          new LoggedDurabilityRule(
+              index, rule, PENDING, Optional.empty(), before.policy().leaseFor(rule)));
       replaceLastPrimaryEpoch(primaryEpoch.withRules(rules));
     }
 

@@ -1,5 +1,7 @@
 package dev.primacy.core.cluster;
 
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LeaseTerms;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -22,7 +24,7 @@ public record Policy(
     long lossBoundBytes,
     Automation automation,
     Times times,
-    Optional<Lease> lease,
+    Optional<LeaseTerms> lease,
     Budget budget,
     Optional<Duration> isolationLimit,
     boolean remoteApply) {
@@ -94,9 +96,18 @@ public record Policy(
             Duration.ofSeconds(10),
             1 << 20);
 
-    /** The limits that follow from {@code failover.delay}, which becomes {@code silent}. */
+    private static final Duration LATEST_SUSPICION = Duration.ofSeconds(5);
+
+    /** An idle standby reports twice a second, and must not count as silent in between. */
+    public static final Duration SHORTEST_DELAY = Duration.ofSeconds(1);
+
+    /**
+     * The limits that follow from {@code failover.delay}, which becomes {@code silent}. {@code
+     * grace} and {@code drop} stay short: neither costs a primary its role, and longer ones would
+     * slow down the failover after a crash.
+     */
     public static Times forDelay(Duration delay) {
-      Duration stuck = delay.compareTo(DEFAULT.stuck) > 0 ? delay : DEFAULT.stuck;
+      Duration stuck = longer(DEFAULT.stuck, delay.multipliedBy(2));
       return new Times(delay, DEFAULT.grace, DEFAULT.drop, stuck, DEFAULT.caughtUpBytes);
     }
 
@@ -105,7 +116,16 @@ public record Policy(
      * than {@code silent}, so that their answers are there in time.
      */
     public Duration suspectAfter() {
-      return Duration.ofNanos(silent.toNanos() / 2); // dividedBy() is slow: it uses BigDecimal
+      Duration half = Duration.ofNanos(silent.toNanos() / 2); // dividedBy() is slow
+      return shorter(half, LATEST_SUSPICION);
+    }
+
+    /**
+     * How long a report shows what the primary does now. It does not grow with {@code silent}: a
+     * primary that is waited for longer may still write, or be dead, in the meantime.
+     */
+    public Duration current() {
+      return shorter(silent, DEFAULT.silent);
     }
 
     /**
@@ -121,24 +141,6 @@ public record Policy(
       return limited.compareTo(silent) > 0
           ? new Times(limited, grace, drop, stuck, caughtUpBytes)
           : this;
-    }
-  }
-
-  /**
-   * How long a primary may acknowledge commits alone without hearing from the managers.
-   *
-   * @param length the duration by the clock of the primary's agent, counted from before its request
-   * @param margin how much longer the manager waits by its own clock, counted from after its
-   *     answer. This covers clock drift and the time that the server needs to stop
-   */
-  public record Lease(Duration length, Duration margin) {
-
-    public static final Lease DEFAULT = new Lease(Duration.ofSeconds(5), Duration.ofMillis(500));
-
-    public Lease {
-      if (!length.isPositive() || !margin.isPositive()) {
-        throw new IllegalArgumentException("a lease of " + length + ", margin " + margin);
-      }
     }
   }
 
@@ -176,6 +178,39 @@ public record Policy(
     }
   }
 
+  /**
+   * The isolation limit that the primary's agent gets. It must not stop a primary for which the
+   * managers still wait.
+   */
+  public Optional<Duration> isolationLimitInForce() {
+    Duration extra = times.silent().minus(Times.DEFAULT.silent());
+    return isolationLimit.map(
+        limit -> extra.isPositive() ? longer(limit, SHORTEST_ISOLATION_LIMIT.plus(extra)) : limit);
+  }
+
+  /** How long commits wait for missing standbys in a cluster of so many; empty means for ever. */
+  public Optional<Duration> fallbackAfter(int standbys) {
+    return asyncFallback
+        .waitWith(standbys)
+        .map(wait ->
+            asyncFallback instanceof AsyncFallbackPolicy.BySize
+                ? longer(wait, times.silent())
+                : wait);
+  }
+
+  /** The lease that a primary needs for this rule. */
+  public Optional<LeaseTerms> leaseFor(DurabilityRule rule) {
+    return lease.filter(_ -> rule.isAsync());
+  }
+
+  private static Duration longer(Duration one, Duration other) {
+    return one.compareTo(other) > 0 ? one : other;
+  }
+
+  private static Duration shorter(Duration one, Duration other) {
+    return one.compareTo(other) < 0 ? one : other;
+  }
+
   public Policy withLossBound(long bytes) {
     return new Policy(
         required,
@@ -202,7 +237,7 @@ public record Policy(
         remoteApply);
   }
 
-  public Policy withLease(Lease terms) {
+  public Policy withLease(LeaseTerms terms) {
     return new Policy(
         required,
         asyncFallback,

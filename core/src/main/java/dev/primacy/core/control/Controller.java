@@ -162,7 +162,7 @@ public final class Controller {
     reportVerdict(view, outputs);
     if (term.isPresent()) {
       proof
-          .next(observations.heard(), Leases.holder(state), Leases.renewal(state.policy()))
+          .next(observations.heard(), Leases.holder(state), Leases.renewal(state))
           .ifPresent(outputs::add);
       askForConnections(view, now, outputs);
       decide(view, term.getAsLong(), outputs);

@@ -1,9 +1,11 @@
 package dev.primacy.core.control;
 
+import static dev.primacy.core.safeguard.Safeguard.LEASE_KNOWN_TO_PRIMARY;
 import static dev.primacy.core.safeguard.Safeguard.NEW_LEADER_ASSUMES_LEASE;
+import static dev.primacy.core.safeguard.Safeguard.WAIT_FOR_LONGEST_LEASE;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
@@ -34,9 +36,6 @@ import java.util.TreeMap;
  */
 final class Leases {
 
-  // How often a lease is renewed while it lasts: four renewals in a row may fail.
-  private static final int RENEWALS = 5;
-
   private final Safeguards safeguards;
   private final SortedMap<NodeId, Lease> granted = new TreeMap<>();
   private final SortedMap<NodeId, MonoTime> answered = new TreeMap<>();
@@ -53,11 +52,8 @@ final class Leases {
     answered.clear();
   }
 
-  static Duration renewal(Policy policy) {
-    return policy
-        .lease()
-        .map(l -> Duration.ofNanos(l.length().toNanos() / RENEWALS))
-        .orElse(Duration.ZERO);
+  static Duration renewal(ClusterState state) {
+    return holder(state).flatMap(state::lease).map(LeaseTerms::renewal).orElse(Duration.ZERO);
   }
 
   /** Returns the node whose lease must be renewed; empty while its successor is being chosen. */
@@ -83,7 +79,7 @@ final class Leases {
       NodeId node,
       Optional<ReportsToConfirmedLeader.Heard> heard,
       MonoTime now) {
-    Optional<Policy.Lease> terms = state.policy().lease();
+    Optional<LeaseTerms> terms = state.lease(node);
     if (holder(state).filter(node::equals).isEmpty() || heard.isEmpty() || terms.isEmpty()) {
       return Optional.empty();
     }
@@ -106,16 +102,24 @@ final class Leases {
    */
   SortedMap<NodeId, MonoTime> ends(ClusterState state) {
     SortedMap<NodeId, MonoTime> ends = new TreeMap<>();
-    Optional<Policy.Lease> terms = state.policy().lease();
-    if (terms.isPresent() && leadsSince.isPresent()) {
-      Duration lasts = terms.get().length().plus(terms.get().margin());
-      for (PrimaryEpoch primaryEpoch : state.primaryEpochs()) {
-        MonoTime last = answered.getOrDefault(primaryEpoch.primary(), leadsSince.get());
-        boolean waits =
-            safeguards.isOn(NEW_LEADER_ASSUMES_LEASE)
-                || answered.containsKey(primaryEpoch.primary());
-        ends.put(primaryEpoch.primary(), waits ? last.plus(lasts) : leadsSince.get());
+    if (leadsSince.isEmpty()) {
+      return ends;
+    }
+    for (PrimaryEpoch primaryEpoch : state.primaryEpochs()) {
+      NodeId node = primaryEpoch.primary();
+      Optional<LeaseTerms> terms =
+          safeguards.isOn(WAIT_FOR_LONGEST_LEASE)
+              ? state.longestLease(node)
+              : state.policy().lease();
+      if (safeguards.isOff(LEASE_KNOWN_TO_PRIMARY)) {
+        terms = terms.or(state.policy()::lease);
+      } else if (primaryEpoch.mayBeAsync() && !primaryEpoch.isBoundByLease()) {
+        ends.remove(node);
+        continue;
       }
+      MonoTime last = answered.getOrDefault(node, leadsSince.get());
+      boolean waits = safeguards.isOn(NEW_LEADER_ASSUMES_LEASE) || answered.containsKey(node);
+      terms.ifPresent(t -> ends.put(node, waits ? last.plus(t.withMargin()) : last));
     }
     return ends;
   }

@@ -3,7 +3,6 @@ package dev.primacy.core.control;
 import static dev.primacy.core.safeguard.Safeguard.DETECT_RESTORED_HOST;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.Nodes;
 import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
@@ -107,7 +106,7 @@ final class ManagerObservations {
     state
         .primaryEpoch()
         .filter(r -> r.primary().equals(report.node()))
-        .ifPresent(r -> seePrimary(r, report, state.nodes(), now));
+        .ifPresent(r -> seePrimary(r, report, state, now));
     acknowledged.update(state, report);
     // Also after BEGIN: a primary that is suspected wrongly continues to write.
     if (!state.primaryEpochs().isEmpty()) {
@@ -272,12 +271,14 @@ final class ManagerObservations {
   }
 
   private void seePrimary(
-      PrimaryEpoch primaryEpoch, AgentReport report, Nodes nodes, MonoTime now) {
+      PrimaryEpoch primaryEpoch, AgentReport report, ClusterState state, MonoTime now) {
     if (!(report.server() instanceof ObservedServer.Primary primary)
         || !primary.lineage().current().equals(primaryEpoch.timeline())) {
       return;
     }
-    unacknowledged = UnacknowledgedWal.after(unacknowledged, primaryEpoch, primary, now);
+    unacknowledged =
+        UnacknowledgedWal.after(
+            unacknowledged, primaryEpoch, primary, state.policy().remoteApply(), now);
     marks = marks.mark(PhaseTime.Phase.PROMOTED, now);
     if (!primary.marker().isBefore(primaryEpoch.epoch())) {
       marks = marks.mark(PhaseTime.Phase.FIRST_COMMIT, now);
@@ -292,7 +293,7 @@ final class ManagerObservations {
     DurabilityRule rule = primaryEpoch.newestRule().rule();
     long present =
         rule.syncStandbys().stream()
-            .filter(a -> nodes.grantOf(a.node()).filter(a::equals).isPresent())
+            .filter(a -> state.nodes().grantOf(a.node()).filter(a::equals).isPresent())
             .filter(a -> primary.walsender(a.applicationName()).isPresent())
             .count();
     shortSince =

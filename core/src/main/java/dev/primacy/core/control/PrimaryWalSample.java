@@ -119,7 +119,7 @@ record PrimaryWalSample(
   }
 
   private boolean isRecent(Times times, MonoTime now) {
-    return timeKnown && now.since(at).compareTo(times.silent()) <= 0;
+    return timeKnown && now.since(at).compareTo(times.current()) <= 0;
   }
 
   private PrimaryWalSample asEnded() {

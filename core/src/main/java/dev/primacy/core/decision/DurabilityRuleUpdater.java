@@ -71,7 +71,11 @@ final class DurabilityRuleUpdater {
   private Decision next() {
     LoggedDurabilityRule newest = primaryEpoch.newestRule();
     DurabilityRule wanted = wanted(newest.rule());
-    if (!wanted.equals(newest.rule()) && mayAddRule(newest)) {
+    boolean differs =
+        !wanted.equals(newest.rule())
+            || !view.state().policy().leaseFor(wanted).equals(newest.lease());
+    // A silent primary may be dead, and a rule that it never loads could prevent its failover.
+    if (differs && view.isPrimaryReportCurrent() && mayAddRule(newest)) {
       return new Commit(new ChangeRule(wanted));
     }
     if (newest.stage() == Stage.PENDING) {
@@ -252,8 +256,7 @@ final class DurabilityRuleUpdater {
 
   /** Whether fewer than W standbys have been connected for as long as the policy waits. */
   private boolean mayDegrade() {
-    Optional<Duration> limit =
-        view.state().policy().asyncFallback().waitWith(view.state().nodes().size() - 1);
+    Optional<Duration> limit = view.state().policy().fallbackAfter(view.state().nodes().size() - 1);
     return limit
         .flatMap(
             most -> view.shortSince().filter(since -> view.now().since(since).compareTo(most) >= 0))

@@ -7,6 +7,7 @@ import dev.primacy.core.candidate.UnfollowedPrimary;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.RebuildReason;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
@@ -247,8 +248,9 @@ public final class NodeGoals {
         rule.number(),
         rule.rule(),
         primaryEpoch.decision(),
-        state.isLeased(primaryEpoch.primary()),
-        state.policy().isolationLimit());
+        state.lease(primaryEpoch.primary()).map(LeaseTerms::length),
+        state.policy().isolationLimitInForce(),
+        state.policy().remoteApply());
   }
 
   private static Goal beStandby(ClusterState state, SyncStandbyGrant grant) {

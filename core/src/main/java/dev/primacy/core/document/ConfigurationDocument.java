@@ -19,6 +19,7 @@ import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.PostgresConfiguration;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.units.Units;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -78,7 +79,7 @@ public final class ConfigurationDocument {
         Policy.Automation.AUTOMATIC,
         Policy.Times.forDelay(delay),
         text(ON_MANAGERS_LOST).equals("stop")
-            ? Optional.of(Policy.Lease.DEFAULT)
+            ? Optional.of(LeaseTerms.forDelay(delay))
             : Optional.empty(),
         new Policy.Budget(Integer.parseInt(text(MAX_IN_A_ROW)), Policy.Budget.DEFAULT.calm()),
         Units.parseTime(text(ISOLATION_LIMIT)),

@@ -55,7 +55,7 @@ public final class ConfigurationKeys {
 
   private static SequencedMap<String, ValueType> types() {
     SequencedMap<String, ValueType> types = new LinkedHashMap<>();
-    types.put(DELAY, ValueType.time(Duration.ofSeconds(1), Duration.ofHours(1)));
+    types.put(DELAY, ValueType.time(Policy.Times.SHORTEST_DELAY, Duration.ofHours(1)));
     types.put(MAX_DATA_LOSS, ValueType.SIZE);
     types.put(MAX_IN_A_ROW, ValueType.number(1, 1_000_000));
     types.put(

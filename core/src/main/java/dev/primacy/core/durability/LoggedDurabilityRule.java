@@ -12,9 +12,22 @@ import java.util.Optional;
  *
  * @param number the log index at which the rule became pending
  * @param floor for W = 0, the least WAL that a candidate must hold
+ * @param lease for W = 0, the lease that the policy had when the rule was logged. So a changed
+ *     lease takes the same steps as a changed rule, and a failover must respect the old one
+ *     meanwhile
  */
 public record LoggedDurabilityRule(
-    long number, DurabilityRule rule, Stage stage, Optional<Floor> floor) {
+    long number,
+    DurabilityRule rule,
+    Stage stage,
+    Optional<Floor> floor,
+    Optional<LeaseTerms> lease) {
+
+  /** A rule without a lease. */
+  public LoggedDurabilityRule(
+      long number, DurabilityRule rule, Stage stage, Optional<Floor> floor) {
+    this(number, rule, stage, floor, Optional.empty());
+  }
 
   /** The number of a mixture of rules, which is in no log ({@link PrimaryEpoch#rulesToProve}). */
   public static final long MIXTURE = 0;
@@ -41,6 +54,6 @@ public record LoggedDurabilityRule(
   }
 
   public LoggedDurabilityRule activated(Optional<Floor> at) {
-    return new LoggedDurabilityRule(number, rule, Stage.ACTIVE, at);
+    return new LoggedDurabilityRule(number, rule, Stage.ACTIVE, at, lease);
   }
 }

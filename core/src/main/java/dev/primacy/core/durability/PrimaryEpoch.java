@@ -106,6 +106,12 @@ public record PrimaryEpoch(
     return rules.stream().anyMatch(r -> r.rule().isAsync());
   }
 
+  /** Whether the primary may acknowledge commits alone, and is known to need a lease for that. */
+  public boolean isBoundByLease() {
+    return mayBeAsync()
+        && rules.stream().allMatch(r -> !r.rule().isAsync() || r.lease().isPresent());
+  }
+
   /** The timeline history of the WAL that this primary writes. */
   public Lineage writtenLineage() {
     return lineage.current().equals(timeline)

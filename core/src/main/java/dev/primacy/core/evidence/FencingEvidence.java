@@ -36,7 +36,7 @@ public sealed interface FencingEvidence {
    * stopped the server.
    *
    * <p>This is weaker than the other kinds, because a dead agent cannot stop the server and no
-   * watchdog is armed. It counts only if the policy has a lease.
+   * watchdog is armed. It counts only if the primary is known to have needed a lease.
    *
    * @param counts for those rules that may be in effect and have W of at least 1
    */

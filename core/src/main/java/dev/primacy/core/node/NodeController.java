@@ -1,5 +1,6 @@
 package dev.primacy.core.node;
 
+import static dev.primacy.core.safeguard.Safeguard.LEASE_BEFORE_ITS_ORDER;
 import static dev.primacy.core.safeguard.Safeguard.ORDER_NEEDS_PROVEN_LEADER;
 import static dev.primacy.core.safeguard.Safeguard.REFUSE_OLDER_ORDERS;
 import static dev.primacy.core.safeguard.Safeguard.REFUSE_ORDERS_BEFORE_ENROLMENT;
@@ -35,8 +36,10 @@ import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The agent's decision logic, without any I/O. It derives the next step from the agent's promises,
@@ -142,7 +145,7 @@ public final class NodeController {
     if (safeguards.isOff(REFUSE_OLDER_ORDERS) || !order.stamp().isBefore(memory.accepted())) {
       order
           .lease()
-          .filter(granted -> isNewer(granted) && !granted.isOver(now))
+          .filter(granted -> isNewer(granted) && isUsable(granted, now))
           .ifPresent(granted -> lease = Optional.of(granted));
       if (offered.isEmpty()
           || safeguards.isOff(REFUSE_OLDER_ORDERS)
@@ -151,6 +154,18 @@ public final class NodeController {
       }
       proofs.note(order);
     }
+  }
+
+  /**
+   * A lease that binds a serving primary more tightly than before must leave time for a renewal.
+   * The first one after a change may answer a request from long ago.
+   */
+  private boolean isUsable(Lease granted, MonoTime now) {
+    boolean tighter =
+        lease
+            .map(held -> held.isLongerThan(granted.length()))
+            .orElseGet(() -> primaryGoal().filter(goal -> !goal.leased()).isPresent());
+    return !granted.isOver(tighter ? now.plus(granted.length().dividedBy(2)) : now);
   }
 
   private boolean isNewer(Lease granted) {
@@ -196,6 +211,7 @@ public final class NodeController {
       attachedIncarnation = facts.incarnation();
     }
     dropUnneededLease(facts, now);
+    limitLeaseToGoal();
     if (hasOutlivedLease(facts, now)) {
       return new Do(new Stop()); // first of all: a failover may rely on the expired lease
     }
@@ -277,24 +293,41 @@ public final class NodeController {
     }
   }
 
+  /**
+   * Drops a lease that was switched off, and cuts one that is longer than the managers assume. The
+   * lease file may be older than the state file. An offered order may allow more than the accepted
+   * one.
+   */
+  private void limitLeaseToGoal() {
+    if (lease.isPresent() && primaryGoal().isPresent()) {
+      lease =
+          Stream.of(primaryGoal(), offered.flatMap(order -> order.goal().asPrimary()))
+              .flatMap(goal -> goal.flatMap(Goal.BePrimary::lease).stream())
+              .max(Comparator.naturalOrder())
+              .map(lease.get()::atMost);
+    }
+  }
+
+  /**
+   * Whether the goal needs a lease that has not arrived yet. Accepting it now would stop a healthy
+   * primary. The managers rely on that lease only after the goal's rule is loaded.
+   */
+  private boolean awaitsLease(Goal goal, ObservedServer server) {
+    boolean mayBeAlone =
+        server instanceof Primary p ? p.standbyNames().isEmpty() : server instanceof Unresponsive;
+    return safeguards.isOn(LEASE_BEFORE_ITS_ORDER)
+        && goal.asPrimary()
+            .flatMap(Goal.BePrimary::lease)
+            .filter(length -> lease.map(held -> held.isLongerThan(length)).orElse(mayBeAlone))
+            .isPresent();
+  }
+
   private static boolean hasLoadedSyncRule(Goal.BePrimary goal, Primary primary) {
     return !goal.rule().isAsync() && primary.hasLoaded(goal.number());
   }
 
   private Optional<Goal.BePrimary> primaryGoal() {
-    return switch (memory.goal()) {
-      case Goal.BePrimary primaryGoal -> Optional.of(primaryGoal);
-      case Goal.PrepareSwitchover prepare -> Optional.of(prepare.primaryGoal());
-      case Goal.Enrol _,
-          Goal.Bootstrap _,
-          Goal.BeStandby _,
-          Goal.Detached _,
-          Goal.PromiseOnly _,
-          Goal.StopPrimary _,
-          Goal.Stopped _,
-          Goal.Rebuild _ ->
-          Optional.empty();
-    };
+    return memory.goal().asPrimary();
   }
 
   /**
@@ -414,7 +447,9 @@ public final class NodeController {
     if (known || older || (beforeEnrolment && safeguards.isOn(REFUSE_ORDERS_BEFORE_ENROLMENT))) {
       return Optional.empty();
     }
-    return Optional.of(memory.accepting(order));
+    return awaitsLease(order.goal(), facts.server())
+        ? Optional.empty()
+        : Optional.of(memory.accepting(order));
   }
 
   private AgentMemory enrolled(Order order, Goal.Enrol goal, LocalFacts facts) {

@@ -1,6 +1,7 @@
 package dev.primacy.core.order;
 
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.Epoch;
@@ -15,6 +16,23 @@ import java.util.Optional;
  * harmless. Managers derive goals from the log, and never store them there.
  */
 public sealed interface Goal {
+
+  /** The terms under which this goal lets the node be primary; empty if it names none. */
+  default Optional<BePrimary> asPrimary() {
+    return switch (this) {
+      case BePrimary primaryGoal -> Optional.of(primaryGoal);
+      case PrepareSwitchover prepare -> Optional.of(prepare.primaryGoal());
+      case Enrol _,
+          Bootstrap _,
+          BeStandby _,
+          Detached _,
+          PromiseOnly _,
+          StopPrimary _,
+          Stopped _,
+          Rebuild _ ->
+          Optional.empty();
+    };
+  }
 
   /**
    * Start with an empty memory. Be evidence for no grant up to {@code highestGrant}, and obey no
@@ -35,10 +53,11 @@ public sealed interface Goal {
    * @param from the position that CHOOSE recorded; a server that does not hold it is not promoted
    * @param number the durability rule's number
    * @param decision the log index of the choice, for the epoch marker
-   * @param leased whether the primary needs a {@link Lease} while no synchronous standby is
-   *     required
+   * @param lease the length of the {@link Lease} that the primary needs while no synchronous
+   *     standby is required; empty if it needs none
    * @param isolationLimit how long the primary serves reads while it hears neither a manager nor
    *     enough standbys to acknowledge a commit; empty: without limit
+   * @param remoteApply whether commits also wait until the standbys have replayed them
    */
   record BePrimary(
       Epoch epoch,
@@ -48,11 +67,12 @@ public sealed interface Goal {
       long number,
       DurabilityRule rule,
       long decision,
-      boolean leased,
-      Optional<Duration> isolationLimit)
+      Optional<Duration> lease,
+      Optional<Duration> isolationLimit,
+      boolean remoteApply)
       implements Goal {
 
-    /** A goal without an isolation limit. */
+    /** A goal without an isolation limit, and with the default lease if it has one. */
     public BePrimary(
         Epoch epoch,
         PrimaryEpoch.Origin origin,
@@ -62,7 +82,21 @@ public sealed interface Goal {
         DurabilityRule rule,
         long decision,
         boolean leased) {
-      this(epoch, origin, timeline, from, number, rule, decision, leased, Optional.empty());
+      this(
+          epoch,
+          origin,
+          timeline,
+          from,
+          number,
+          rule,
+          decision,
+          leased ? Optional.of(LeaseTerms.DEFAULT.length()) : Optional.empty(),
+          Optional.empty(),
+          false);
+    }
+
+    public boolean leased() {
+      return lease.isPresent();
     }
   }
 

@@ -20,4 +20,12 @@ public record Lease(long agent, MonoTime asked, Duration length) {
   public boolean isOver(MonoTime now) {
     return !now.isBefore(end());
   }
+
+  public boolean isLongerThan(Duration other) {
+    return length.compareTo(other) > 0;
+  }
+
+  public Lease atMost(Duration longest) {
+    return isLongerThan(longest) ? new Lease(agent, asked, longest) : this;
+  }
 }

@@ -2,7 +2,7 @@ package dev.primacy.core.preflight;
 
 import dev.primacy.core.candidate.FailoverDelay;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
 import java.time.Duration;
@@ -23,10 +23,9 @@ public record ExpectedTakeover(
     Duration noticed = view.times().silent().plus(FailoverDelay.forSilence(view.state()));
     Duration fenced =
         view.state()
-            .policy()
-            .lease()
+            .longestLease(view.state().primaryEpochs().getLast().primary())
             .filter(_ -> view.state().primaryEpochs().getLast().mayBeAsync())
-            .map(Policy.Lease::length)
+            .map(LeaseTerms::length)
             .filter(lease -> lease.compareTo(noticed) > 0)
             .orElse(noticed);
     return new ExpectedTakeover(

@@ -137,7 +137,7 @@ public record RecoveryPlan(
     if (hasBegunAnEpoch(record.operation())) {
       return Optional.of(Doubt.EPOCH_BEGUN);
     }
-    if (last.rules().stream().anyMatch(r -> couldBeFenced(record, r, missing))) {
+    if (last.rules().stream().anyMatch(r -> couldBeFenced(r, missing))) {
       return Optional.of(Doubt.PRIMARY_REPLACEABLE);
     }
     // An agent starts a primary only by order of the leader. So one that runs was never down
@@ -162,10 +162,9 @@ public record RecoveryPlan(
    * Whether the missing nodes alone can have taken the power to acknowledge commits from the
    * primary.
    */
-  private static boolean couldBeFenced(
-      ClusterState record, LoggedDurabilityRule logged, SortedSet<NodeId> missing) {
+  private static boolean couldBeFenced(LoggedDurabilityRule logged, SortedSet<NodeId> missing) {
     if (logged.rule().isAsync()) {
-      return record.policy().lease().isPresent(); // else only its own agent can say that it is down
+      return logged.lease().isPresent(); // else only its own agent can say that it is down
     }
     long absent =
         logged.rule().syncStandbys().stream().filter(a -> missing.contains(a.node())).count();

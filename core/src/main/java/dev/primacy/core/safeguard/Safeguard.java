@@ -107,6 +107,12 @@ public enum Safeguard {
   /** A primary that acknowledged commits alone is fenced only after its lease has expired. */
   WAIT_FOR_LEASE_EXPIRY,
 
+  /** An expired lease is a fence only if the primary is known to have been under a lease. */
+  LEASE_KNOWN_TO_PRIMARY,
+
+  /** The managers wait for the longest lease that the primary may hold, not the configured one. */
+  WAIT_FOR_LONGEST_LEASE,
+
   /** A new leader assumes that a lease was granted just before it became leader. */
   NEW_LEADER_ASSUMES_LEASE,
 
@@ -150,6 +156,9 @@ public enum Safeguard {
 
   /** A durability rule with W = 0 is loaded only under a lease, if the goal requires one. */
   ASYNC_RULE_NEEDS_LEASE,
+
+  /** A running primary accepts the need for a new or shorter lease only when it holds one. */
+  LEASE_BEFORE_ITS_ORDER,
 
   /** The agent saves its state file before it reports or does anything that depends on it. */
   SAVE_BEFORE_ACTING,

@@ -206,6 +206,11 @@ public record ClusterView(
     return state.primaryEpoch().flatMap(this::runningPrimaryOf);
   }
 
+  /** Whether the primary's last report shows what it does now ({@link Times#current}). */
+  public boolean isPrimaryReportCurrent() {
+    return state.primary().flatMap(node -> report(node, times.current())).isPresent();
+  }
+
   /** Returns the node's server if it runs as a standby. */
   public Optional<ObservedServer.Standby> runningStandby(NodeId node) {
     return report(node)

@@ -31,7 +31,9 @@ public record StalledCommits(
     /** It still fetches older WAL. */
     CATCHING_UP,
     /** It is connected, but does not report that the WAL has reached its disk. */
-    NOT_FLUSHING
+    NOT_FLUSHING,
+    /** It has the WAL on its disk, but {@code remote_apply} also waits for its replay. */
+    NOT_REPLAYING
   }
 
   /** A standby whose acknowledgement a commit waits for. */
@@ -44,6 +46,7 @@ public record StalledCommits(
   /** Returns empty while commits succeed, or if no running primary reports to this manager. */
   public static Optional<StalledCommits> of(ClusterView view) {
     return view.runningPrimary()
+        .filter(_ -> view.isPrimaryReportCurrent())
         .flatMap(primary ->
             view.unacknowledged()
                 .filter(wal -> view.now().since(wal.since()).compareTo(REPORT_AFTER) >= 0)
@@ -55,13 +58,18 @@ public record StalledCommits(
     DurabilityRule rule =
         UnacknowledgedWal.ruleInEffect(view.state().primaryEpoch().orElseThrow(), primary);
     List<Missing> missing =
-        rule.syncStandbys().stream().flatMap(a -> missing(a, primary, wal).stream()).toList();
+        rule.syncStandbys().stream()
+            .flatMap(a -> missing(a, primary, wal, view.state().policy().remoteApply()).stream())
+            .toList();
     return new StalledCommits(
         view.now().since(wal.since()), rule.required(), missing, untilAsyncFallback(view));
   }
 
   private static Optional<Missing> missing(
-      SyncStandbyGrant a, ObservedServer.Primary primary, UnacknowledgedWal wal) {
+      SyncStandbyGrant a,
+      ObservedServer.Primary primary,
+      UnacknowledgedWal wal,
+      boolean remoteApply) {
     Optional<Walsender> walsender = primary.walsender(a.applicationName());
     if (walsender.isEmpty()) {
       return Optional.of(new Missing(a.node(), Absence.NOT_CONNECTED));
@@ -69,8 +77,11 @@ public record StalledCommits(
     if (!walsender.get().streaming()) {
       return Optional.of(new Missing(a.node(), Absence.CATCHING_UP));
     }
-    return walsender.get().flushed().isBefore(wal.end())
-        ? Optional.of(new Missing(a.node(), Absence.NOT_FLUSHING))
+    if (walsender.get().flushed().isBefore(wal.end())) {
+      return Optional.of(new Missing(a.node(), Absence.NOT_FLUSHING));
+    }
+    return remoteApply && walsender.get().replayed().isBefore(wal.end())
+        ? Optional.of(new Missing(a.node(), Absence.NOT_REPLAYING))
         : Optional.empty();
   }
 
@@ -80,8 +91,7 @@ public record StalledCommits(
         .flatMap(since ->
             state
                 .policy()
-                .asyncFallback()
-                .waitWith(state.nodes().size() - 1)
+                .fallbackAfter(state.nodes().size() - 1)
                 .map(limit -> limit.minus(view.now().since(since))))
         .map(left -> left.isNegative() ? Duration.ZERO : left);
   }

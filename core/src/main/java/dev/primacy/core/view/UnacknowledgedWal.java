@@ -28,8 +28,9 @@ public record UnacknowledgedWal(Epoch epoch, Lsn end, MonoTime since) {
       Optional<UnacknowledgedWal> before,
       PrimaryEpoch primaryEpoch,
       ObservedServer.Primary primary,
+      boolean remoteApply,
       MonoTime now) {
-    Lsn acknowledged = acknowledged(ruleInEffect(primaryEpoch, primary), primary);
+    Lsn acknowledged = acknowledged(ruleInEffect(primaryEpoch, primary), primary, remoteApply);
     Optional<UnacknowledgedWal> still =
         before.filter(w -> w.epoch.equals(primaryEpoch.epoch()) && acknowledged.isBefore(w.end));
     if (still.isPresent() || !acknowledged.isBefore(primary.flushed())) {
@@ -52,14 +53,15 @@ public record UnacknowledgedWal(Epoch epoch, Lsn end, MonoTime since) {
    * Returns the position up to which commits are released. PostgreSQL ignores standbys that are
    * still catching up.
    */
-  private static Lsn acknowledged(DurabilityRule rule, ObservedServer.Primary primary) {
+  private static Lsn acknowledged(
+      DurabilityRule rule, ObservedServer.Primary primary, boolean remoteApply) {
     if (rule.isAsync()) {
       return primary.flushed();
     }
     return rule.syncStandbys().stream()
         .flatMap(a -> primary.walsender(a.applicationName()).stream())
         .filter(Walsender::streaming)
-        .map(Walsender::flushed)
+        .map(w -> remoteApply ? w.replayed() : w.flushed())
         .sorted(Comparator.reverseOrder())
         .skip(rule.required() - 1L)
         .findFirst()

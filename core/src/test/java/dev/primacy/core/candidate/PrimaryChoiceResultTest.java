@@ -15,6 +15,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
@@ -30,7 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests which node may become primary, given the failover candidates, and on what evidence. */
 final class PrimaryChoiceResultTest {
 
-  private static final Policy LEASED = Policy.ASYNC.withLease(Policy.Lease.DEFAULT);
+  private static final Policy LEASED = Policy.ASYNC.withLease(LeaseTerms.DEFAULT);
 
   @ParameterizedTest(name = "{0}")
   @MethodSource

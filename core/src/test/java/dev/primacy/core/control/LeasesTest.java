@@ -7,7 +7,9 @@ import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.control.ControllerOutput.Prove;
 import dev.primacy.core.control.ControllerOutput.Send;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.Policies;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.operation.Switchover;
@@ -28,7 +30,7 @@ import org.junit.jupiter.api.Test;
 final class LeasesTest {
 
   private static final NodeId A = new NodeId("a");
-  private static final Policy LEASED = Policy.ASYNC.withLease(Policy.Lease.DEFAULT);
+  private static final Policy LEASED = Policy.ASYNC.withLease(LeaseTerms.DEFAULT);
 
   private final ClusterBuilder cluster = asynchronous(LEASED);
   private Controller controller = new Controller(cluster.state(), 3, new TreeMap<>());
@@ -193,6 +195,29 @@ final class LeasesTest {
     now = now.plus(Duration.ofMillis(1));
     report(2);
     assertThat(controller.view(now).unseenBytes()).isPresent();
+  }
+
+  @Test
+  void aShorterLeaseCountsOnlyWhenThePrimaryHasLoadedIt() {
+    on(new ControllerInput.LeadershipGained(7));
+    cluster.policy(LEASED.withLease(new LeaseTerms(Duration.ofSeconds(2), Duration.ofSeconds(1))));
+
+    on(new ControllerInput.Committed(cluster.pendingRule(0, "").state()));
+    assertThat(ends()).hasValue(now.plus(Duration.ofMillis(5500)));
+
+    on(new ControllerInput.Committed(cluster.activate().state()));
+    assertThat(ends()).hasValue(now.plus(Duration.ofSeconds(3)));
+  }
+
+  @Test
+  void aLongDelayDoesNotHideWhatAPrimaryWithoutALeaseMayHaveWritten() {
+    controller = new Controller(asynchronous(Policies.delayed(0, 10)).state(), 3, new TreeMap<>());
+    report(0);
+    now = now.plus(Duration.ofSeconds(1));
+    report(Duration.ofSeconds(1).toNanos());
+
+    assertThat(controller.view(now).unseenBytes()).hasValue(0);
+    assertThat(controller.view(now.plus(Duration.ofSeconds(2))).unseenBytes()).isEmpty();
   }
 
   private Optional<MonoTime> ends() {

@@ -13,8 +13,10 @@ import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.Policies;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Unresponsive;
 import dev.primacy.core.node.ObservedServer.Upstream;
@@ -307,6 +309,36 @@ final class DurabilityRuleUpdaterTest {
             "nobody is asked: the barrier becomes the floor",
             lonely(60_000).missing("b", 60_000).pendingRule(0, "").loaded(150),
             "active nobody floor 1:0/96"));
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource
+  void followsAChangedPolicy(String why, ClusterBuilder cluster, String expected) {
+    assertThat(said(cluster)).as(why).isEqualTo(expected);
+  }
+
+  static Stream<Arguments> followsAChangedPolicy() {
+    return Stream.of(
+        arguments("more", trio().policy(Policies.standbys(2)), "rule 2 of (b_2 c_3)"),
+        arguments("none", trio().policy(Policy.ASYNC), "rule nobody"),
+        arguments(
+            "more, but one has just failed: writes go on",
+            trio().policy(Policies.standbys(2)).sees("c", new ObservedServer.Down(false)),
+            "rule 1 of (b_2)"),
+        arguments(
+            "fewer, to end a wait for a lost standby",
+            twoOfTwo(new AsyncFallbackPolicy.Never()).missing("c", 60_000).policy(Policy.QUORUM),
+            "rule 1 of (b_2)"),
+        arguments(
+            "none, while the primary is silent: its failover stays possible",
+            trio().policy(Policies.delayed(0, 10)).silent("a", 3_000),
+            "NOTHING_TO_DO"),
+        arguments(
+            "a lease: the same rule is logged again",
+            aCluster(Policy.ASYNC)
+                .withPrimary("a")
+                .policy(Policy.ASYNC.withLease(LeaseTerms.DEFAULT)),
+            "rule nobody"));
   }
 
   @Test

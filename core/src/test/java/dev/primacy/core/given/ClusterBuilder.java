@@ -134,6 +134,11 @@ public final class ClusterBuilder {
                 s.zone()));
   }
 
+  public ClusterBuilder policy(Policy changed) {
+    return apply(
+        new ReplicatedCommand.ChangeConfiguration(changed, state.configuration().postgres()));
+  }
+
   public ClusterBuilder admit(String name) {
     return apply(new ReplicatedCommand.GrantSyncStandby(Texts.node(name)));
   }
@@ -260,9 +265,8 @@ public final class ClusterBuilder {
                     r.stage(),
                     r.floor()
                         .map(floor ->
-                            floor instanceof Floor.FirstWal
-                                ? new Floor.FirstWal(timeline)
-                                : floor)))
+                            floor instanceof Floor.FirstWal ? new Floor.FirstWal(timeline) : floor),
+                    r.lease()))
             .toList();
     return changePrimaryEpoch(timeline, rules);
   }

@@ -81,6 +81,15 @@ public final class PrimaryBuilder {
     return walsender(applicationName, flushed, false);
   }
 
+  /** A standby streams under this name, and has replayed less than it has flushed. */
+  public PrimaryBuilder replaying(String applicationName, long flushed, long replayed) {
+    Lsn lsn = new Lsn(flushed);
+    walsenders.put(
+        applicationName,
+        new ObservedServer.Walsender(applicationName, true, lsn, lsn, new Lsn(replayed)));
+    return this;
+  }
+
   public PrimaryBuilder noWalsender(String applicationName) {
     walsenders.remove(applicationName);
     return this;

@@ -43,8 +43,9 @@ final class IsolationTimerTest {
         rule.number(),
         rule.rule(),
         some.decision(),
-        false,
-        limit);
+        Optional.empty(),
+        limit,
+        false);
   }
 
   /** The primary may have been replaced long ago, and would show old rows without end. */

@@ -96,7 +96,7 @@ public final class SteppedAgent {
     return this;
   }
 
-  SteppedAgent ordered(long epoch, long term, long index, Goal goal) {
+  public SteppedAgent ordered(long epoch, long term, long index, Goal goal) {
     return ordered(
         new Order(new OrderStamp(new Epoch(epoch), term, index), goal, Optional.empty()));
   }

@@ -41,6 +41,10 @@ final class LeaseTest {
   private static final String STOPS = "stops it";
 
   private static Goal.BePrimary lead(LoggedDurabilityRule rule) {
+    return lead(rule, true);
+  }
+
+  private static Goal.BePrimary lead(LoggedDurabilityRule rule, boolean leased) {
     Goal.BePrimary some = SteppedAgent.lead(PrimaryEpoch.Origin.PROMOTED, 2);
     return new Goal.BePrimary(
         some.epoch(),
@@ -50,7 +54,7 @@ final class LeaseTest {
         rule.number(),
         rule.rule(),
         some.decision(),
-        true);
+        leased);
   }
 
   @Test
@@ -167,5 +171,31 @@ final class LeaseTest {
     SteppedAgent agent = agent(remembering(new Goal.Detached())).leased(0, 5000);
     agent.afterMillis(5000).step(new ObservedServer.Down(false));
     assertThat(agent.holdsLease()).isFalse();
+  }
+
+  @Test
+  void switchedOnItBindsOnlyWhenOneHasArrivedThatCanBeRenewedInTime() {
+    SteppedAgent agent = agent(remembering(lead(ALONE, false))).ordered(2, 5, 50, LEAD);
+
+    assertThat(agent.step(ASYNC_PRIMARY)).isEqualTo("rests: AS_ORDERED");
+    assertThat(agent.leased(4990, 5000).step(ASYNC_PRIMARY)).isEqualTo("rests: AS_ORDERED");
+    assertThat(agent.leased(0, 5000).step(ASYNC_PRIMARY)).isEqualTo("remembers BePrimary");
+    assertThat(agent.afterMillis(5000).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
+  }
+
+  @Test
+  void switchedOffItsEndStopsNothing() {
+    SteppedAgent agent =
+        agent(remembering(LEAD)).leased(0, 5000).ordered(2, 5, 50, lead(ALONE, false));
+
+    assertThat(agent.step(ASYNC_PRIMARY)).isEqualTo("remembers BePrimary");
+    assertThat(agent.afterMillis(5000).step(ASYNC_PRIMARY)).isEqualTo("rests: AS_ORDERED");
+  }
+
+  @Test
+  void aLeaseFromAnOlderFileLastsNoLongerThanTheManagersAssume() {
+    SteppedAgent agent = agent(remembering(LEAD)).leased(0, 60_000).restarted();
+
+    assertThat(agent.afterMillis(5000).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
   }
 }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.id.RecoveryGeneration;
@@ -173,7 +174,7 @@ final class RecoveryPlanTest {
             NONE),
         arguments(
             "nobody acknowledges, and its lease may be over",
-            alone(Policy.ASYNC.withLease(Policy.Lease.DEFAULT)).sentTo("a b"),
+            alone(Policy.ASYNC.withLease(LeaseTerms.DEFAULT)).sentTo("a b"),
             "b",
             "PRIMARY_REPLACEABLE"),
         arguments(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.OperationRecord;
@@ -74,7 +75,7 @@ final class ScenarioTest {
         return founded(Policy.QUORUM, words);
       }
       case "leased" -> {
-        return founded(Policy.ASYNC.withLease(Policy.Lease.DEFAULT).withLossBound(1000), words);
+        return founded(Policy.ASYNC.withLease(LeaseTerms.DEFAULT).withLossBound(1000), words);
       }
       case "until" ->
           must(

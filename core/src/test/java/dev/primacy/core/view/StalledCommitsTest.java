@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.Policies;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.given.ViewBuilder;
 import dev.primacy.core.id.Epoch;
@@ -66,7 +67,8 @@ final class StalledCommitsTest {
     ClusterBuilder async = aCluster(Policy.ASYNC).withPrimary("a").withStandby("b");
     async.primary(p -> p.noWalsender(async.grant("b").applicationName()));
     assertThat(
-            UnacknowledgedWal.after(Optional.empty(), primaryEpoch(async), primary(async), at(0)))
+            UnacknowledgedWal.after(
+                Optional.empty(), primaryEpoch(async), primary(async), false, at(0)))
         .isEmpty();
   }
 
@@ -109,6 +111,29 @@ final class StalledCommitsTest {
     assertThat(reported(4_000)).isEmpty();
   }
 
+  @Test
+  void blamesNoStandbyWhileAStalledPrimaryIsWaitedFor() {
+    cluster.policy(Policies.delayed(1, 10)).silent("a", 4_000);
+
+    assertThat(reported(4_000)).isEmpty();
+  }
+
+  @Test
+  void replayCountsOnlyWithRemoteApply() {
+    cluster.primary(
+        p -> p.at("1:200").replaying(name("b"), 200, 100).replaying(name("c"), 200, 150));
+    hear(0);
+    assertThat(wal).isEmpty();
+
+    cluster.policy(Policies.remoteApply(1));
+    hear(0);
+
+    assertThat(wal).hasValue(waitingFor(200, 0));
+    assertThat(reported(4_000).orElseThrow().missing())
+        .extracting(Missing::absence)
+        .containsExactly(Absence.NOT_REPLAYING, Absence.NOT_REPLAYING);
+  }
+
   private Optional<StalledCommits> reported(long millis) {
     return StalledCommits.of(cluster.given(v -> v.unacknowledged(200, millis)).view());
   }
@@ -118,7 +143,13 @@ final class StalledCommitsTest {
   }
 
   private void hear(long millis) {
-    wal = UnacknowledgedWal.after(wal, primaryEpoch(cluster), primary(cluster), at(millis));
+    wal =
+        UnacknowledgedWal.after(
+            wal,
+            primaryEpoch(cluster),
+            primary(cluster),
+            cluster.state().policy().remoteApply(),
+            at(millis));
   }
 
   private static UnacknowledgedWal waitingFor(long end, long sinceMillis) {

@@ -1,9 +1,11 @@
 package dev.primacy.manager.config;
 
+import dev.primacy.consensus.ElectionTimeout;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.tls.TlsFiles;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -17,7 +19,18 @@ import java.util.Optional;
  * @param tls this manager's certificate; without it, no connection is secured
  */
 public record ManagerSettings(
-    ManagerId id, Path dataDir, List<Peer> peers, Optional<TlsFiles> tls) {
+    ManagerId id,
+    Path dataDir,
+    List<Peer> peers,
+    Optional<TlsFiles> tls,
+    Duration electionTimeout) {
+
+  public static final Duration DEFAULT_ELECTION_TIMEOUT = ElectionTimeout.DEFAULT.value();
+
+  /** Settings with the default limits of Raft. */
+  public ManagerSettings(ManagerId id, Path dataDir, List<Peer> peers, Optional<TlsFiles> tls) {
+    this(id, dataDir, peers, tls, DEFAULT_ELECTION_TIMEOUT);
+  }
 
   /**
    * One manager of the group. It listens on these addresses, and all others connect to them.

@@ -1,5 +1,6 @@
 package dev.primacy.manager.group;
 
+import dev.primacy.consensus.ElectionTimeout;
 import dev.primacy.consensus.Member;
 import dev.primacy.consensus.codec.ClusterStateMachine;
 import dev.primacy.consensus.ratis.RatisLog;
@@ -108,7 +109,11 @@ public final class GroupJoiner {
   static JoinedGroup open(ManagerSettings settings, RaftDirectory directory, List<Long> founders)
       throws IOException {
     return new JoinedGroup(
-        RatisLog.open(directory, new ClusterStateMachine(), settings.tls()),
+        RatisLog.open(
+            directory,
+            new ClusterStateMachine(),
+            settings.tls(),
+            new ElectionTimeout(settings.electionTimeout())),
         directory.self(),
         directory.groupId(),
         founders);

@@ -7,27 +7,36 @@ import dev.primacy.api.v1.GetConfigurationRequest;
 import dev.primacy.api.v1.GetConfigurationResponse;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.document.ConfigurationDiff;
 import dev.primacy.core.document.ConfigurationDocument;
 import dev.primacy.core.document.ConfigurationEdit;
 import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.preflight.PolicyChangePreflight;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.agents.AgentStreams;
 import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.wire.ConfigurationMapper;
 import io.grpc.StatusRuntimeException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Handles requests to read and to change the configuration of a cluster. */
 final class ConfigurationHandler {
 
   private final ReplicatedClusters clusters;
+  private final AgentStreams agents;
   // Changes of one cluster take turns. The log would refuse all but one of them anyway.
   private final Map<ClusterId, Object> turns = new ConcurrentHashMap<>();
 
-  ConfigurationHandler(ReplicatedClusters clusters) {
+  ConfigurationHandler(ReplicatedClusters clusters, AgentStreams agents) {
+    this.agents = agents;
     this.clusters = clusters;
   }
 
@@ -64,10 +73,12 @@ final class ConfigurationHandler {
     if (next.equals(current)) {
       return answer.setSummary("nothing to change").build();
     }
+    requireWritesToContinue(view, next.policy());
     var diff = new ConfigurationDiff(current, next);
     answer
         .setChanged(true)
         .addAllDiff(diff.lines())
+        .addAllNotes(PolicyChangePreflight.notes(view, next.policy()))
         .addAllWarnings(diff.warnings(state.nodes().size() - 1));
     if (request.getDryRun()) {
       return answer.setSummary("only checked: " + diff.summary()).build();
@@ -79,6 +90,21 @@ final class ConfigurationHandler {
         .setVersion(next.version())
         .setSummary("version " + next.version() + ": " + diff.summary())
         .build();
+  }
+
+  private void requireWritesToContinue(ClusterView view, Policy next) {
+    Set<NodeId> replayHeld = new TreeSet<>();
+    agents
+        .details(view.state().id())
+        .forEach((node, details) -> {
+          if (details.getReplayPace().getPaused() || details.getReplayPace().getDelayMillis() > 0) {
+            replayHeld.add(node);
+          }
+        });
+    Optional<String> obstacle = PolicyChangePreflight.obstacle(view, next, replayHeld);
+    if (obstacle.isPresent()) {
+      throw refusal(Refusal.Reason.NOT_READY, List.of(obstacle.get()));
+    }
   }
 
   private static void requireVersion(ChangeConfigurationRequest request, long current) {

@@ -242,7 +242,7 @@ final class PreflightWarnings {
                 + " prefer_not avoids that");
       }
     }
-    if (primaryEpoch.mayBeAsync() && view.state().policy().lease().isEmpty()) {
+    if (primaryEpoch.mayBeAsync() && !primaryEpoch.isBoundByLease()) {
       add(
           PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
           "commits wait for no standby and there is no lease, so a failover needs an operator if"

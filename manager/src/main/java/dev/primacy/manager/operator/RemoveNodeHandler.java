@@ -27,8 +27,7 @@ record RemoveNodeHandler(ReplicatedClusters clusters) {
     RemoveNodeResponse.Builder answer = RemoveNodeResponse.newBuilder();
     state
         .policy()
-        .asyncFallback()
-        .waitWith(state.nodes().size() - 2)
+        .fallbackAfter(state.nodes().size() - 2)
         .filter(_ -> state.policy().required() > 0)
         .ifPresent(wait -> answer.setAsyncFallbackMillis(wait.toMillis()));
     return answer.build();

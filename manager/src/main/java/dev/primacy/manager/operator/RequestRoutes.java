@@ -79,7 +79,7 @@ public record RequestRoutes(
     router.add(getExplainMethod(), queries::explain);
     router.add(getHistoryMethod(), request -> queries.history(request.getCluster()));
     router.add(getCreateClusterMethod(), new CreateClusterHandler(clusters, agents)::handle);
-    var configuration = new ConfigurationHandler(clusters);
+    var configuration = new ConfigurationHandler(clusters, agents);
     router.add(getGetConfigurationMethod(), configuration::get);
     router.add(getChangeConfigurationMethod(), configuration::change);
     router.add(getDeleteClusterMethod(), deletion::handle);

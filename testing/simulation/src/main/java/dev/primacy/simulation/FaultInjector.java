@@ -95,6 +95,8 @@ final class FaultInjector {
       case POWER_CUT -> world.present().forEach(node -> mountLate(world.agent(node)));
       case CHANGE_SETTING -> host.byHand().changeSetting();
       case STREAM_AS_STANDBY -> streamAsStandby();
+      case CHANGE_POLICY -> operator.changePolicy();
+      case CHANGE_LEASE -> operator.changeLease();
       case REMOVE_NODE -> operator.remove();
       case LOSE_HOST -> lose(agent);
       case FREEZE_HOST -> during(() -> agent.freezeHost(true), () -> agent.freezeHost(false));

@@ -6,6 +6,7 @@ import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.decision.Decision;
 import dev.primacy.core.decision.DecisionMaker;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.evidence.Completeness;
@@ -445,9 +446,15 @@ public final class Invariants {
    * agent, plus the lease.
    */
   static final class LossStaysInBounds implements Invariant {
+    // The last observation may have been made under any earlier policy.
+    private Duration silence = Duration.ZERO;
+
     @Override
     public void appended(
         World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
+      if (before.policy().times().current().compareTo(silence) > 0) {
+        silence = before.policy().times().current();
+      }
       if (!(command instanceof ReplicatedCommand.Choose c)) {
         return;
       }
@@ -455,20 +462,16 @@ public final class Invariants {
         if (proof instanceof Completeness.FloorHeld held) {
           before.primaryEpochs().stream()
               .filter(r -> r.epoch().equals(held.epoch()))
-              .forEach(r -> check(world, r.timeline(), after));
+              .forEach(r -> check(world, r.timeline(), before.longestLease(r.primary()), after));
         }
       }
     }
 
-    private void check(World world, Timeline timeline, ClusterState after) {
+    private void check(
+        World world, Timeline timeline, Optional<LeaseTerms> lease, ClusterState after) {
       BitSet held = world.history().choices().getLast().held();
       List<SimulationHistory.Unasked> all = world.history().unasked(timeline);
-      Duration unseen =
-          after
-              .policy()
-              .times()
-              .silent()
-              .plus(after.policy().lease().map(Policy.Lease::length).orElse(Duration.ZERO));
+      Duration unseen = silence.plus(lease.map(LeaseTerms::length).orElse(Duration.ZERO));
       long silent = unseen.toNanos() / 1000;
       long lost =
           all.stream()
@@ -664,14 +667,15 @@ public final class Invariants {
               .forEach(r -> {
                 long now = world.clock().micros();
                 over.add(
-                    new Over(r.primary(), r.timeline().number(), now, now - lasts(after.policy())));
+                    new Over(
+                        r.primary(), r.timeline().number(), now, now - lasts(before, r.primary())));
               });
         }
       }
     }
 
-    private static long lasts(Policy policy) {
-      return policy.lease().map(l -> l.length().plus(l.margin()).toNanos() / 1000).orElse(0L);
+    private static long lasts(ClusterState state, NodeId primary) {
+      return state.longestLease(primary).map(l -> l.withMargin().toNanos() / 1000).orElse(0L);
     }
 
     @Override

@@ -1,8 +1,11 @@
 package dev.primacy.simulation;
 
+import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
+import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
@@ -12,6 +15,8 @@ import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
 import dev.primacy.simulation.engine.SeededRandom;
+import dev.primacy.simulation.scenario.ScenarioDraft;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -66,6 +71,57 @@ final class SimulatedOperator {
     inject(
         new ReplicatedCommand.BeginForcedFailover(
             order, new EpochCause(from, Verdict.SUSPECTED, List.of())));
+  }
+
+  /**
+   * Changes all settings at once. It skips the preflight check, on which safety must not depend.
+   */
+  void changePolicy() {
+    Policy first = world.scenario().policy();
+    Policy.Times times = first.times();
+    configure(
+        new Policy(
+            random.below(world.scenario().nodes()),
+            random.oneOf(
+                List.of(
+                    new AsyncFallbackPolicy.Never(),
+                    new AsyncFallbackPolicy.BySize(),
+                    new AsyncFallbackPolicy.After(Duration.ofMillis(random.between(20, 800))))),
+            random.oneOf(List.of(0L, 2000L, 1_000_000L)),
+            first.automation(),
+            times.tolerating(times.silent().multipliedBy(random.between(1, 4))),
+            random.chance(0.5) ? someLease() : world.raft().state().policy().lease(),
+            first.budget(),
+            first.isolationLimit().filter(_ -> random.chance(0.5)),
+            random.chance(0.5)));
+  }
+
+  void changeLease() {
+    Policy now = world.raft().state().policy();
+    configure(
+        new Policy(
+            now.required(),
+            now.asyncFallback(),
+            now.lossBoundBytes(),
+            now.automation(),
+            now.times(),
+            someLease(),
+            now.budget(),
+            now.isolationLimit(),
+            now.remoteApply()));
+  }
+
+  private Optional<LeaseTerms> someLease() {
+    long heartbeatMillis = world.scenario().heartbeat() / 1000;
+    return random.chance(0.3)
+        ? Optional.empty()
+        : Optional.of(ScenarioDraft.leaseOf(heartbeatMillis * random.oneOf(List.of(6, 10, 30))));
+  }
+
+  private void configure(Policy policy) {
+    inject(
+        new ReplicatedCommand.ChangeConfiguration(
+            policy, world.raft().state().configuration().postgres()));
   }
 
   private boolean isDown(NodeId node) {

@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.Policy.Automation;
 import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.postgres.SimulatedDurations;
@@ -33,6 +34,10 @@ public final class ScenarioDraft {
           SimulatedFault.STREAM_AS_STANDBY,
           SimulatedFault.REMOVE_NODE);
 
+  private static final List<SimulatedFault> POLICY_CHANGES =
+      List.of(
+          SimulatedFault.CHANGE_POLICY, SimulatedFault.CHANGE_POLICY, SimulatedFault.CHANGE_LEASE);
+
   private static final List<SimulatedFault> DESTRUCTIVE =
       List.of(
           SimulatedFault.LOSE_STATE_FILE,
@@ -49,7 +54,7 @@ public final class ScenarioDraft {
   private int required;
   private AsyncFallbackPolicy degrade;
   private long lossBound;
-  private Optional<Policy.Lease> lease;
+  private Optional<LeaseTerms> lease;
   private Policy.Budget budget;
   private long drop;
   private long grace;
@@ -195,6 +200,7 @@ public final class ScenarioDraft {
     for (SimulatedFault fault : SimulatedFault.values()) {
       // Managers recognize a restored host only by what they remember of it.
       if (fault != SimulatedFault.RESTORE_AFTER_OUTAGE
+          && !POLICY_CHANGES.contains(fault)
           && (DRAWN_APART.contains(fault) ? apart : random).chance(share)) {
         some.add(fault);
       }
@@ -213,6 +219,9 @@ public final class ScenarioDraft {
         || some.contains(SimulatedFault.LOSE_MANAGERS)) {
       some.remove(SimulatedFault.STREAM_AS_STANDBY);
     }
+    if (new SeededRandom(seed ^ 0x428A2F98D728AE22L).chance(0.3)) {
+      some.addAll(POLICY_CHANGES);
+    }
     return some;
   }
 
@@ -224,14 +233,14 @@ public final class ScenarioDraft {
         : new Policy.Budget(Integer.MAX_VALUE, Duration.ofDays(1));
   }
 
-  private Optional<Policy.Lease> someLease() {
+  private Optional<LeaseTerms> someLease() {
     SeededRandom own = new SeededRandom(seed ^ 0x2545F4914F6CDD1DL);
     return own.chance(0.5) ? Optional.of(leaseOf(own.between(300, 1500))) : Optional.empty();
   }
 
   /** The margin covers the drift between clocks, and the agent's last actions. */
-  private static Policy.Lease leaseOf(long millis) {
-    return new Policy.Lease(Duration.ofMillis(millis), Duration.ofMillis(millis / 10 + 5));
+  public static LeaseTerms leaseOf(long millis) {
+    return new LeaseTerms(Duration.ofMillis(millis), Duration.ofMillis(millis / 10 + 5));
   }
 
   public ScenarioDraft safeguards(Safeguards some) {

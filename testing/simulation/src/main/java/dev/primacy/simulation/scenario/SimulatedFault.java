@@ -71,6 +71,10 @@ public enum SimulatedFault {
   CHANGE_SETTING,
   /** Another program streams under a standby's name, and acknowledges all WAL. */
   STREAM_AS_STANDBY,
+  /** Not a fault: an operator changes the policy, without any check. */
+  CHANGE_POLICY,
+  /** Not a fault: an operator switches the lease on or off, or changes its length. */
+  CHANGE_LEASE,
   /** Not a fault: an operator lets the managers forget a node, which may come back. */
   REMOVE_NODE
 }

@@ -3,6 +3,7 @@ package dev.primacy.simulation.scenario;
 import static dev.primacy.simulation.scenario.ScenarioDraft.tight;
 import static dev.primacy.simulation.scenario.SimulatedFault.BLOCK_REPLAY;
 import static dev.primacy.simulation.scenario.SimulatedFault.CHANGE_LEADER;
+import static dev.primacy.simulation.scenario.SimulatedFault.CHANGE_LEASE;
 import static dev.primacy.simulation.scenario.SimulatedFault.CHANGE_SETTING;
 import static dev.primacy.simulation.scenario.SimulatedFault.CRASH_AGENT;
 import static dev.primacy.simulation.scenario.SimulatedFault.CRASH_MANAGER;
@@ -253,6 +254,24 @@ public final class CanaryWorlds {
   private static void leases(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
     worlds.put(Safeguard.STOP_AT_LEASE_EXPIRY, CanaryWorlds::alone);
     worlds.put(Safeguard.ASYNC_RULE_NEEDS_LEASE, CanaryWorlds::alone);
+    worlds.put(Safeguard.LEASE_KNOWN_TO_PRIMARY, CanaryWorlds::changingLeases);
+    worlds.put(Safeguard.WAIT_FOR_LONGEST_LEASE, CanaryWorlds::changingLeases);
+    worlds.put(Safeguard.LEASE_BEFORE_ITS_ORDER, CanaryWorlds::changingLeases);
+  }
+
+  /** The lease changes, also while the primary is cut off and cannot learn of it. */
+  private static ScenarioDraft changingLeases(long seed) {
+    return tight(
+            seed,
+            CHANGE_LEASE,
+            CHANGE_LEASE,
+            CHANGE_LEASE,
+            CUT_NODE,
+            CHANGE_LEADER,
+            FALSE_SUSPICION)
+        .required(0)
+        .lossBound(1_000_000)
+        .faultsLastMillis(2000);
   }
 
   /**

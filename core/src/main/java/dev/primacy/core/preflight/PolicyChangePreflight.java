@@ -1,0 +1,129 @@
+package dev.primacy.core.preflight;
+
+import dev.primacy.core.candidate.PrimaryChoiceResult;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.units.Units;
+import dev.primacy.core.view.ClusterView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Checks a change of the policy against the running cluster.
+ *
+ * <p>No change endangers acknowledged commits, at any moment: a failover goes by the logged rules
+ * and their leases. So this refuses only what would stop writes. It never refuses to ask for less,
+ * because that may be the operator's way out of an outage.
+ */
+public final class PolicyChangePreflight {
+  private PolicyChangePreflight() {}
+
+  /**
+   * Returns why the change must not be made now.
+   *
+   * @param replayHeld the standbys whose replay is paused or delayed
+   */
+  public static Optional<String> obstacle(ClusterView view, Policy next, Set<NodeId> replayHeld) {
+    Policy now = view.state().policy();
+    boolean asksMore =
+        next.required() > now.required()
+            || (next.required() > 0 && next.remoteApply() && !now.remoteApply());
+    if (!asksMore || !view.state().hasHadPrimary()) {
+      return Optional.empty();
+    }
+    String asked =
+        "synchronous.standbys="
+            + next.required()
+            + (next.remoteApply() ? " with synchronous.remote_apply" : "");
+    List<NodeId> standbys = standbys(view);
+    if (standbys.size() < next.required()) {
+      return Optional.of(
+          "%s needs more standbys than the %d that may acknowledge commits, so writes would stop. Add a node first"
+              .formatted(asked, standbys.size()));
+    }
+    if (!(view.state().operation() instanceof Operation.Steady)
+        || view.runningPrimary().isEmpty()) {
+      return Optional.of(
+          asked
+              + " could stop writes, because the primary does not answer or is being changed. Try again when the cluster is steady: primacy status");
+    }
+    List<String> unfit = new ArrayList<>();
+    for (NodeId node : standbys) {
+      if (!streams(view, node)) {
+        unfit.add(node + " does not stream from the primary");
+      } else if (next.remoteApply() && (replayHeld.contains(node) || hasBacklog(view, node))) {
+        unfit.add("the replay of " + node + " is paused, delayed or far behind");
+      }
+    }
+    return standbys.size() - unfit.size() >= next.required()
+        ? Optional.empty()
+        : Optional.of(
+            "%s would stop writes, because %s. Mend that first: primacy status"
+                .formatted(asked, String.join(" and ", unfit)));
+  }
+
+  /** Returns the consequences of the change that its difference does not show. */
+  public static List<String> notes(ClusterView view, Policy next) {
+    Policy now = view.state().policy();
+    List<String> notes = new ArrayList<>();
+    if (next.required() == 0 && now.required() > 0 && next.lease().isEmpty()) {
+      notes.add(
+          "if the primary's host falls silent, the cluster waits for an operator, unless failover.on_managers_lost is stop");
+    }
+    if (needsEveryNode(view, next) && !needsEveryNode(view, now)) {
+      notes.add(
+          "commits need every standby: writes stop while any node is down, also after a failover. To limit that, set synchronous.fallback to a time");
+    }
+    if (next.remoteApply() != now.remoteApply()) {
+      notes.add(
+          "synchronous.remote_apply applies to new sessions. Let open ones connect again (PgBouncer: RECONNECT)");
+    }
+    if (!next.isolationLimitInForce().equals(next.isolationLimit()) && !next.equals(now)) {
+      notes.add(
+          "because of failover.delay, failover.isolation_limit counts as %s"
+              .formatted(Units.formatTime(next.isolationLimitInForce().orElseThrow())));
+    }
+    next.lease()
+        .filter(_ -> !next.lease().equals(now.lease()))
+        .ifPresent(lease ->
+            notes.add(
+                "a primary whose commits wait for no standby stops after %s without the managers"
+                    .formatted(Units.formatTime(lease.length()))));
+    return notes;
+  }
+
+  private static boolean needsEveryNode(ClusterView view, Policy policy) {
+    return policy.required() > 0
+        && view.state().hasHadPrimary()
+        && policy.required() >= standbys(view).size()
+        && policy.fallbackAfter(view.state().nodes().size() - 1).isEmpty();
+  }
+
+  private static List<NodeId> standbys(ClusterView view) {
+    NodeId primary = view.state().primaryEpochs().getLast().primary();
+    return view.state().nodes().ids().stream()
+        .filter(node -> !node.equals(primary) && PrimaryChoiceResult.mayAcknowledge(view, node))
+        .toList();
+  }
+
+  private static boolean streams(ClusterView view, NodeId node) {
+    return view.runningStandby(node).isPresent()
+        && view.state()
+            .nodes()
+            .grantOf(node)
+            .flatMap(
+                grant -> view.runningPrimary().flatMap(p -> p.walsender(grant.applicationName())))
+            .filter(ObservedServer.Walsender::streaming)
+            .isPresent();
+  }
+
+  private static boolean hasBacklog(ClusterView view, NodeId node) {
+    return view.runningStandby(node)
+        .filter(s -> s.backlog() > FailoverReadiness.USUAL_LAG_BYTES)
+        .isPresent();
+  }
+}
