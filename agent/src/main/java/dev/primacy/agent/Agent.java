@@ -1,6 +1,7 @@
 package dev.primacy.agent;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.primacy.agent.role.RoleWatch;
 import dev.primacy.agent.server.LocalPostgres;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
@@ -85,6 +86,7 @@ public final class Agent implements AutoCloseable {
   private final PrimaryEvidence evidence = new PrimaryEvidence();
   private final AcknowledgedCommitProbe commits;
   private final RefusalsByManagers refusals;
+  private final RoleWatch role;
   private final CompletableFuture<End> ended = new CompletableFuture<>();
   private volatile Optional<AgentGauges.TimedReport> lastReport = Optional.empty();
   private volatile NodeSettings nodeSettings;
@@ -100,6 +102,7 @@ public final class Agent implements AutoCloseable {
       throws IOException {
     this.settings = settings;
     nodeSettings = settings.settings();
+    role = new RoleWatch(settings.cluster(), settings.node(), settings.onRoleChange());
     Metrics metrics = Metrics.ofAgent(settings.cluster().name(), settings.node().name());
     LocalServerSettings postgres = settings.postgres();
     commits = new AcknowledgedCommitProbe(postgres, evidence::committed);
@@ -261,8 +264,9 @@ public final class Agent implements AutoCloseable {
     server.reconfigure(changed.get().postgres());
     nodeSettings = settings.withReloadable(changed.get()).settings();
     server.mayAcknowledge(nodeSettings.acknowledge());
+    role.reconfigure(changed.get().onRoleChange());
     wakeLoop();
-    LOGGER.info("node={} has read its configuration file again", settings.node());
+    LOGGER.info("{} has read its configuration file again", settings.node());
     if (!settings.withReloadable(changed.get()).equals(changed.get())) {
       refuseConfiguration(
           "parameters, hba and tags apply; restart the agent, so that the other changes apply too");
@@ -271,7 +275,7 @@ public final class Agent implements AutoCloseable {
 
   /** Reports that a changed configuration file was refused, until a better one is read. */
   public void refuseConfiguration(String problem) {
-    LOGGER.warn("node={} configuration file: {}", settings.node(), problem);
+    LOGGER.warn("the configuration file of {} has changed: {}", settings.node(), problem);
     server.refuseConfiguration(problem);
     wakeLoop();
   }
@@ -292,6 +296,7 @@ public final class Agent implements AutoCloseable {
     http.stop(0);
     health.ifPresent(port -> port.stop(0));
     commits.close();
+    role.close();
     leases.close();
     server.close();
     stateFile.close();
@@ -302,13 +307,14 @@ public final class Agent implements AutoCloseable {
    * {@link #close} if this host shuts down.
    */
   public void leaveHost() throws Exception {
-    LOGGER.info("node={} leaves this host, because it shuts down", settings.node());
+    LOGGER.info("{} leaves this host, because it shuts down", settings.node());
     HostShutdown.handOver(
         () -> lastReport.map(AgentGauges.TimedReport::report),
         () -> ManagerLink.handOver(links.all(), settings.cluster(), settings.node()));
     loop.stop();
     control.join();
     HostShutdown.stop(server);
+    role.hostShutsDown();
   }
 
   private void wakeLoop() {
@@ -326,6 +332,7 @@ public final class Agent implements AutoCloseable {
   private void onReportsReceived(ReportsReceived confirmation) {
     loop.post(new AgentEvent.ManagerHeard());
     evidence.confirmed(confirmation.getStanding());
+    role.heard(confirmation.getStanding());
     lastReport
         .map(latest -> latest.report().memory().accepted().generation())
         .ifPresent(obeyed ->
@@ -372,7 +379,7 @@ public final class Agent implements AutoCloseable {
             .filter(latest -> latest.report().server() instanceof ObservedServer.Standby)
             .isPresent();
     if (isStandby && server.endCleanly(incarnation)) {
-      LOGGER.info("node={} restarts PostgreSQL, as an operator has ordered", settings.node());
+      LOGGER.info("{} restarts PostgreSQL, as an operator has ordered", settings.node());
     }
   }
 
@@ -399,11 +406,13 @@ public final class Agent implements AutoCloseable {
 
     ServerDetails details =
         server.details().toBuilder()
+            .addAllFindings(role.failure().stream().toList())
             .addAllVirtualIps(new VirtualIpNotes(settings.postgres().stateDir()).held())
             .build();
     lastReport = Optional.of(new AgentGauges.TimedReport(report, details, System.nanoTime()));
     AgentMessage message =
         AgentMessage.newBuilder().setReport(ReportMapper.write(report, details)).build();
     sendToAll(link -> link.report(message));
+    role.reported(report);
   }
 }

@@ -1,6 +1,7 @@
 package dev.primacy.agent;
 
 import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
@@ -61,8 +62,13 @@ final class AgentGauges implements Consumer<GaugeReadings> {
     LocalFacts facts = latest.report().facts();
     page.set(AgentMetric.SERVER_STATE, true, AgentPages.stateName(facts.server()));
     ServerDetails details = latest.details();
+    boolean commandFailed =
+        details.getFindingsList().stream()
+            .anyMatch(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_ROLE_CHANGE_FAILED);
+    page.set(AgentMetric.ROLE_CHANGE_FAILED, commandFailed);
     page.set(
-        AgentMetric.TROUBLE, facts.trouble().isPresent() || details.hasSynchronousCommitResets());
+        AgentMetric.TROUBLE,
+        commandFailed || facts.trouble().isPresent() || details.hasSynchronousCommitResets());
     if (details.hasCopying()) {
       page.set(AgentMetric.COPIED, details.getCopying().getDoneBytes());
       page.set(AgentMetric.COPY_SIZE, details.getCopying().getTotalBytes());

@@ -1,5 +1,6 @@
 package dev.primacy.agent;
 
+import dev.primacy.core.events.NodeEvents;
 import dev.primacy.core.node.AgentAction;
 import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.node.AgentLoop;
@@ -9,7 +10,6 @@ import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.node.LongRunningEffects;
 import dev.primacy.core.node.NodeControllerResult;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.fencing.AgentStateFile;
 import dev.primacy.fencing.LeaseWatchdog;
@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Runs the agent's {@link AgentLoop} in one thread, with the real server, state file and clock. The
@@ -36,9 +37,6 @@ final class AgentLoopThread implements Runnable {
   private static final int INBOX = 256;
 
   private static final Logger LOGGER = LoggerFactory.getLogger(AgentLoopThread.class);
-
-  private static final NodeControllerResult STOP_CLEANLY =
-      new NodeControllerResult.Do(new LocalEffect.StopCleanly());
 
   private final AgentLoop loop;
   private final LocalServer server;
@@ -56,6 +54,10 @@ final class AgentLoopThread implements Runnable {
   private Optional<AgentEvent> pendingResult = Optional.empty();
   private Optional<CompletableFuture<Boolean>> lengthyEffect = Optional.empty();
   private MonoTime wakeAt = now();
+  private Optional<AgentReport> published = Optional.empty();
+  private final NodeEvents events =
+      new NodeEvents(
+          line -> LOGGER.atLevel(line.isWarning() ? Level.WARN : Level.INFO).log(line.text()));
   private NodeControllerResult lastLogged =
       new NodeControllerResult.Rest(NodeControllerResult.Why.NOT_ENROLLED);
 
@@ -116,7 +118,9 @@ final class AgentLoopThread implements Runnable {
         }
         loop.on(event, now()).forEach(this::carryOut);
         cloneGivenUp = loop.hasGivenUpClone();
-        logStep();
+        if (event instanceof AgentEvent.ObservationFinished) {
+          logStep();
+        }
         onIteration.run();
         event = next();
       }
@@ -147,7 +151,10 @@ final class AgentLoopThread implements Runnable {
       case AgentAction.Perform(LocalEffect effect) ->
           pendingResult = Optional.of(new AgentEvent.EffectFinished(server.perform(effect)));
       case AgentAction.GiveUp _ -> server.giveUp();
-      case AgentAction.Publish(AgentReport report) -> publish.accept(report);
+      case AgentAction.Publish(AgentReport report) -> {
+        published = Optional.of(report);
+        publish.accept(report);
+      }
       case AgentAction.KeepLease(var lease) -> leases.keep(lease);
       case AgentAction.WakeAt(MonoTime time) -> wakeAt = time;
     }
@@ -212,15 +219,10 @@ final class AgentLoopThread implements Runnable {
 
   // Logs only changes, not every round.
   private void logStep() {
+    published.ifPresent(report -> events.see(report, loop.step(), now()));
     if (!loop.step().equals(lastLogged)) {
       lastLogged = loop.step();
-      LOGGER.info("epoch={} step={}", loop.memory().accepted().epoch(), lastLogged);
-      if (lastLogged.equals(STOP_CLEANLY) && !(loop.memory().goal() instanceof Goal.StopPrimary)) {
-        LOGGER.warn(
-            "PostgreSQL is stopped, because another node may be primary and clients would read old"
-                + " rows here: neither a manager nor enough standbys answer; it is started again"
-                + " when the managers answer");
-      }
+      LOGGER.debug("epoch={} step={}", loop.memory().accepted().epoch(), lastLogged);
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.primacy.agent;
 
+import dev.primacy.agent.role.RoleChangeCommand;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
@@ -27,7 +28,8 @@ public record AgentSettings(
     Optional<Address> health,
     LocalServerSettings postgres,
     NodeSettings settings,
-    Optional<TlsFiles> tls) {
+    Optional<TlsFiles> tls,
+    Optional<RoleChangeCommand> onRoleChange) {
 
   public AgentSettings {
     managers = List.copyOf(managers);
@@ -43,6 +45,7 @@ public record AgentSettings(
         health,
         postgres.withReloadable(changed.postgres),
         settings.withTagsOf(changed.settings),
-        tls);
+        tls,
+        changed.onRoleChange);
   }
 }

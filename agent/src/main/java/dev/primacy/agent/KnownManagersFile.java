@@ -3,6 +3,7 @@ package dev.primacy.agent;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.FailureText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,7 +37,7 @@ final class KnownManagersFile {
           DurableFiles.read(file).map(text -> text.lines().toList()).orElse(List.of());
       return lines.isEmpty() ? KnownManagers.NONE : read(lines);
     } catch (IOException | RuntimeException e) {
-      LOGGER.warn("{} is damaged and will be replaced: {}", file, e.toString());
+      LOGGER.warn("{} is damaged and will be replaced: {}", file, FailureText.of(e));
       return KnownManagers.NONE;
     }
   }
@@ -72,7 +73,7 @@ final class KnownManagersFile {
       DurableFiles.write(file, text.toString());
     } catch (IOException e) {
       LOGGER.warn(
-          "cannot save which managers there are, and continue without it: {}", e.toString());
+          "cannot save which managers there are, and continue without it: {}", FailureText.of(e));
     }
   }
 }

@@ -16,6 +16,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.order.Order;
+import dev.primacy.os.FailureText;
 import dev.primacy.wire.OrderMapper;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -31,9 +32,11 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.MDC;
 
 /**
  * The agent's connection to one manager. It sends reports, receives orders and reconnects after
@@ -198,9 +201,7 @@ final class ManagerLink implements AutoCloseable {
     isAccepted = false;
     name = Optional.empty();
     if (failure != null) {
-      Refusal.in(failure)
-          .ifPresentOrElse(
-              this::refused, () -> warnOnce("does not answer: " + failure.getMessage()));
+      Refusal.in(failure).ifPresentOrElse(this::refused, () -> lost(failure));
     }
     failures++;
     long most = Math.min(LONGEST_PAUSE_MILLIS, SHORTEST_PAUSE_MILLIS << Math.min(failures, 8));
@@ -208,16 +209,33 @@ final class ManagerLink implements AutoCloseable {
     var _ = scheduler.schedule(this::dial, pause, TimeUnit.MILLISECONDS);
   }
 
+  // One outage shows as many different errors. Only one of TLS is news, because it needs another
+  // remedy.
+  private void lost(Throwable failure) {
+    warnOnce(
+        failure.getCause() instanceof SSLException
+            ? "has no secure connection to this agent"
+            : "does not answer",
+        ": " + FailureText.of(failure));
+  }
+
+  // The agents of one host share gRPC's threads.
+  private void nameThisAgentInTheLog() {
+    MDC.put("cluster", hello.getCluster());
+    MDC.put("node", hello.getNode());
+  }
+
   private void refused(Refusal refusal) {
-    warnOnce("refuses this agent: " + refusal.message());
+    warnOnce("refuses this agent: " + refusal.message(), "");
     refused.accept(refusal);
   }
 
   // Logs each problem once, not at each attempt.
-  private void warnOnce(String what) {
+  private void warnOnce(String what, String detail) {
     if (!lastWarning.equals(what)) {
       lastWarning = what;
-      LOGGER.warn("manager={} {}", manager, what);
+      nameThisAgentInTheLog();
+      LOGGER.warn("the manager at {} {}{}", manager, what, detail);
     }
   }
 
@@ -233,7 +251,7 @@ final class ManagerLink implements AutoCloseable {
   private synchronized void markAccepted(Stream which) {
     if (stream == which && !closed) {
       if (!lastWarning.isEmpty()) {
-        LOGGER.info("manager={} answers again", manager);
+        LOGGER.info("the manager at {} answers again", manager);
       }
       lastWarning = "";
       failures = 0;
@@ -278,6 +296,7 @@ final class ManagerLink implements AutoCloseable {
 
     @Override
     public void onNext(ManagerMessage message) {
+      nameThisAgentInTheLog();
       if (message.hasWelcome()) {
         welcomed(this, message.getWelcome().getManager());
       }
@@ -296,7 +315,8 @@ final class ManagerLink implements AutoCloseable {
       if (message.hasOrder()) {
         OrderMapper.read(message.getOrder())
             .ifPresentOrElse(
-                orders, () -> LOGGER.error("manager={} sent an order of an unknown kind", manager));
+                orders,
+                () -> LOGGER.error("the manager at {} sent an order of an unknown kind", manager));
       }
     }
 

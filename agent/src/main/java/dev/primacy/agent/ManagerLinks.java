@@ -1,5 +1,6 @@
 package dev.primacy.agent;
 
+import dev.primacy.core.events.LogLine;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.RecoveryGeneration;
 import java.util.LinkedHashMap;
@@ -58,7 +59,12 @@ final class ManagerLinks implements AutoCloseable {
   synchronized void learn(KnownManagers received, RecoveryGeneration obeyed) {
     if (known.isReplacedBy(received, obeyed)) {
       if (!known.addresses().equals(received.addresses())) {
-        LOGGER.info("the managers are {}", received.addresses());
+        LOGGER.info(
+            "the managers are {}",
+            LogLine.listOf(
+                received.addresses().entrySet().stream()
+                    .map(m -> m.getKey() + " at " + m.getValue())
+                    .toList()));
         file.save(received);
       }
       known = received;

@@ -62,7 +62,7 @@ public final class VirtualIp {
    */
   public void run() throws IOException, InterruptedException {
     LOGGER.info(
-        "node={} holds {} on {} whenever it is the primary",
+        "{} holds {} on {} whenever it is the primary",
         settings.node(),
         address.address(),
         address.device());
@@ -144,7 +144,7 @@ public final class VirtualIp {
       // On another thread, because a hung disk must not delay the renewal.
       Thread.startVirtualThread(
           () -> new VirtualIpNotes(settings.postgres().stateDir()).add(address.address()));
-      LOGGER.info("node={} has taken {}", settings.node(), address.address());
+      LOGGER.info("{} has taken {}", settings.node(), address.address());
     }
     state = State.HELD;
   }
@@ -161,7 +161,7 @@ public final class VirtualIp {
   private void release(String why) throws IOException {
     if (state != State.RELEASED) {
       address.release();
-      LOGGER.info("node={} does not hold {}, because {}", settings.node(), address.address(), why);
+      LOGGER.info("{} does not hold {}, because {}", settings.node(), address.address(), why);
     }
     state = State.RELEASED;
   }

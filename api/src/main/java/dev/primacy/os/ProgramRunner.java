@@ -138,7 +138,7 @@ public final class ProgramRunner {
     try {
       return program.run(Deadline.in(limit));
     } catch (IOException e) {
-      return Ended.unfinished(e.toString());
+      return Ended.unfinished(FailureText.of(e));
     }
   }
 
@@ -202,7 +202,7 @@ public final class ProgramRunner {
         }
       }
     } catch (IOException e) {
-      keep(e.toString());
+      keep(FailureText.of(e));
     }
   }
 

@@ -77,7 +77,9 @@ public final class Main {
 
   private static int failed(Exception e, CommandContext shell) {
     if (e instanceof CommandFailure failure) {
-      shell.say(String.valueOf(failure.getMessage()));
+      if (!"".equals(failure.getMessage())) {
+        shell.say(String.valueOf(failure.getMessage()));
+      }
       return failure.exit().code();
     }
     shell.say(

@@ -78,7 +78,7 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
       case ControllerOutput.Ask(var standby, var node) ->
           address(cluster, node).ifPresent(a -> agents.ask(cluster, standby, node, a));
       case ControllerOutput.Waiting(var reason) ->
-          LOGGER.info("cluster={} waiting={}", cluster, reason);
+          LOGGER.debug("cluster={} waiting={}", cluster, reason);
       case ControllerOutput.Judged(var node, var judgement) -> judged(cluster, node, judgement);
     }
   }
@@ -89,7 +89,7 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
         .ifPresent(state ->
             state.nodes().ids().forEach(id -> address(cluster, id).ifPresent(prober::expect)));
     metrics.count(ManagerMetric.VERDICTS, cluster.name(), ApiEnums.label(judgement.verdict()));
-    LOGGER.info(
+    LOGGER.debug(
         "cluster={} node={} verdict={} evidence={}",
         cluster,
         node,
@@ -98,7 +98,7 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
   }
 
   private void propose(ClusterId cluster, ControllerOutput.Propose propose) {
-    LOGGER.info("cluster={} propose={} basis={}", cluster, propose.command(), propose.basis());
+    LOGGER.debug("cluster={} propose={} basis={}", cluster, propose.command(), propose.basis());
     Entry entry =
         new Entry(
             new Entry.Change.InCluster(cluster, propose.basis(), propose.command()),
@@ -107,11 +107,12 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
         log.submit(entry, propose.term())
             .whenComplete((answer, _) -> {
               if (!(answer instanceof SubmissionResult.Applied)) {
-                LOGGER.warn(
-                    "cluster={} a decision was not committed, or its result is"
-                        + " unknown; the leader decides again: {}",
-                    cluster,
-                    answer);
+                LOGGER.debug("cluster={} answer={}", cluster, answer);
+                LOGGER
+                    .atInfo()
+                    .addKeyValue("cluster", cluster)
+                    .log(
+                        "the other managers have not confirmed a decision, so the leader decides again");
               }
               inbox.post(cluster, new ControllerInput.ProposalEnded());
             });

@@ -9,6 +9,7 @@ import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.view.NoActionReason;
 import dev.primacy.manager.agents.AgentStreams;
 import dev.primacy.manager.agents.PoolerStreams;
 import dev.primacy.manager.config.ManagerSettings;
@@ -78,7 +79,8 @@ public final class Manager implements AutoCloseable {
       PeerManagers peers,
       JoinedGroup member,
       Runnable onIteration,
-      Function<StatusResponse, List<String>> problems)
+      Function<StatusResponse, List<String>> problems,
+      ClusterEventLog events)
       throws IOException {
     this.peers = peers;
     peers.follow(member);
@@ -103,8 +105,14 @@ public final class Manager implements AutoCloseable {
             marks.load(),
             new ControllerOutputRunner(
                 settings.id(), log, agents, prober, peers, this::post, metrics, audit),
-            snapshot -> published(snapshot, operations),
-            topology::withdraw,
+            snapshot -> {
+              published(snapshot, operations);
+              events.published(snapshot);
+            },
+            cluster -> {
+              topology.withdraw(cluster);
+              events.removed(cluster);
+            },
             this::fail,
             onIteration);
     poolers = new PoolerStreams(loop::snapshots, log::status, this::post);
@@ -141,12 +149,14 @@ public final class Manager implements AutoCloseable {
    * @param onIteration called several times a second while the manager serves, even if it only
    *     waits for a group
    * @param problems says in words what is wrong, for the status page
+   * @param reasons says in words why the leader does nothing, for the log
    * @throws IOException if a port or the directory cannot be used, with the reason and the fix
    */
   public static Manager start(
       ManagerSettings settings,
       Runnable onIteration,
-      Function<StatusResponse, List<String>> problems)
+      Function<StatusResponse, List<String>> problems,
+      Function<NoActionReason, String> reasons)
       throws IOException {
     PeerManagers peers = new PeerManagers(settings);
     try {
@@ -156,7 +166,8 @@ public final class Manager implements AutoCloseable {
               peers,
               GroupJoiner.await(settings, peers, onIteration),
               onIteration,
-              problems);
+              problems,
+              new ClusterEventLog(reasons));
       manager.run();
       return manager;
     } catch (IOException | RuntimeException e) {

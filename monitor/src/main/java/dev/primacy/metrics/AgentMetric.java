@@ -96,6 +96,10 @@ public enum AgentMetric implements Metric {
       GAUGE,
       "1 while `status` shows a problem of this node, for example a failed action, until one"
           + " succeeds; 0 otherwise."),
+  ROLE_CHANGE_FAILED(
+      "primacy_agent_on_role_change_failed",
+      GAUGE,
+      "1 if the last run of `on_role_change` failed or did not end in time; 0 otherwise."),
   CLONE_GIVEN_UP(
       "primacy_agent_clone_given_up",
       GAUGE,

@@ -10,6 +10,7 @@ import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.os.FailureText;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
@@ -122,7 +123,7 @@ public final class LocalFactsCollector implements AutoCloseable {
                 + " systemd)",
             e);
       }
-      return without(new ObservedServer.Unusable(e.toString()));
+      return without(new ObservedServer.Unusable(FailureText.of(e)));
     }
   }
 

@@ -3,6 +3,7 @@ package dev.primacy.pooler;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.PoolerServiceGrpc;
+import dev.primacy.os.FailureText;
 import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
@@ -64,7 +65,7 @@ final class AdapterConnection implements AutoCloseable {
     public void onNext(PoolerInstruction instruction) {
       if (hasWarned) {
         hasWarned = false;
-        LOGGER.info("manager={} answers again", manager);
+        LOGGER.info("the manager at {} answers again", manager);
       }
       instructions.accept(instruction);
     }
@@ -73,7 +74,7 @@ final class AdapterConnection implements AutoCloseable {
     public void onError(Throwable failure) {
       if (!hasWarned) {
         hasWarned = true;
-        LOGGER.warn("manager={} sends no topology: {}", manager, failure.getMessage());
+        LOGGER.warn("the manager at {} sends no topology: {}", manager, FailureText.of(failure));
       }
       isOpen = false;
     }

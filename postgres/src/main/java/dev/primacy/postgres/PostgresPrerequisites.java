@@ -1,6 +1,7 @@
 package dev.primacy.postgres;
 
 import dev.primacy.core.id.Address;
+import dev.primacy.os.FailureText;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.DataDirectory;
@@ -94,7 +95,7 @@ public final class PostgresPrerequisites {
         missing.add(file + " is empty; write the password into it");
       }
     } catch (IOException e) {
-      missing.add("cannot read " + file + ": " + e);
+      missing.add("cannot read " + file + ": " + FailureText.of(e));
     }
   }
 
@@ -116,7 +117,7 @@ public final class PostgresPrerequisites {
     try {
       return config.directory().contents() instanceof DataDirectory.Contents.Data;
     } catch (IOException e) {
-      missing.add("cannot read " + config.dataDir() + ": " + e);
+      missing.add("cannot read " + config.dataDir() + ": " + FailureText.of(e));
       return false;
     }
   }
@@ -125,7 +126,7 @@ public final class PostgresPrerequisites {
     try {
       ReplacementPaths.of(config).obstacle().ifPresent(missing::add);
     } catch (IOException e) {
-      missing.add("cannot read " + config.dataDir() + ": " + e);
+      missing.add("cannot read " + config.dataDir() + ": " + FailureText.of(e));
     }
   }
 
@@ -159,7 +160,7 @@ public final class PostgresPrerequisites {
                 .formatted(config.dataDir(), data, config.binDir(), programs));
       }
     } catch (IOException e) {
-      missing.add("cannot read " + config.dataDir() + ": " + e);
+      missing.add("cannot read " + config.dataDir() + ": " + FailureText.of(e));
     }
   }
 }

@@ -13,6 +13,7 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.decision.DisplayedNode;
 import dev.primacy.core.decision.RemovedWal;
+import dev.primacy.core.events.VerdictText;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
@@ -206,6 +207,18 @@ public final class NodeStatusMapper {
       DisplayedNode.Lag.of(state, node, primary)
           .ifPresent(lag -> standing.setWriteLagBytes(lag.write()));
     }
+    state
+        .confirmed()
+        .filter(last -> last.epoch().equals(state.epoch()))
+        .ifPresent(last -> standing.setPrimary(last.primary().name()));
+    state.history().stream()
+        .filter(
+            operation -> operation.epoch().equals(state.epoch()) && operation.planned().isEmpty())
+        .forEach(failover ->
+            standing.setFailoverCause(
+                failover.forced().isPresent()
+                    ? "an operator has forced it"
+                    : VerdictText.of(failover.cause())));
     return standing.build();
   }
 }

@@ -5,6 +5,7 @@ import dev.primacy.agent.lifecycle.ShutdownWait.Stage;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.monitor.ObservedDuration;
 import dev.primacy.os.Deadline;
+import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Libc;
@@ -72,7 +73,7 @@ public final class ShutdownSupervisor {
         act();
       } catch (IOException | SQLException e) {
         hasFailed = true;
-        LOGGER.warn("cannot bring the shutdown of PostgreSQL to its end: {}", e.toString());
+        LOGGER.warn("cannot bring the shutdown of PostgreSQL to its end: {}", FailureText.of(e));
       }
     }
     String description = String.join("; ", heldUpBy.values());

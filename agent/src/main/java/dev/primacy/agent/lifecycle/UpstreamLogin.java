@@ -4,6 +4,7 @@ import dev.primacy.agent.copy.CopySource;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.os.Deadline;
+import dev.primacy.os.FailureText;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.BackgroundTask;
@@ -76,7 +77,7 @@ public final class UpstreamLogin {
               ? Optional.of(describeRefusal(upstream, e))
               : Optional.empty();
     } catch (IOException e) {
-      refusal = Optional.of("the replication password cannot be read: " + e);
+      refusal = Optional.of("the replication password cannot be read: " + FailureText.of(e));
     }
   }
 

@@ -1,15 +1,18 @@
 package dev.primacy.cli.config;
 
 import dev.primacy.agent.AgentSettings;
+import dev.primacy.agent.role.RoleChangeCommand;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.units.Units;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TlsFiles;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -20,6 +23,11 @@ import java.util.Optional;
 final class AgentSection {
 
   private static final Address DEFAULT_HTTP = new Address("127.0.0.1", 8008);
+  private static final SettingType<Duration> TIMEOUT =
+      new SettingType<>(
+          "write a time above 0, such as 30s or 2min",
+          RoleChangeCommand.DEFAULT_TIMEOUT,
+          text -> Units.parseTime(text).filter(Duration::isPositive));
 
   private final Section section;
   private final HostSections.Network network;
@@ -59,10 +67,22 @@ final class AgentSection {
         new PostgresSection(section.requiredSection("postgres"), role, findings).read(stateDir);
     checkApart(stateDir, server.config().dataDir());
     NodeSettings settings = settings(server);
+    Optional<RoleChangeCommand> onRoleChange =
+        section.section("on_role_change").map(AgentSection::onRoleChange);
     section.reportUnknown();
     Optional<TlsFiles> tls =
         network.certificate(new CertificateHolder(CertificateRole.AGENT, cluster + "/" + node));
-    return new AgentSettings(cluster, node, managers, http, health, server.config(), settings, tls);
+    return new AgentSettings(
+        cluster, node, managers, http, health, server.config(), settings, tls, onRoleChange);
+  }
+
+  private static RoleChangeCommand onRoleChange(Section given) {
+    RoleChangeCommand command =
+        new RoleChangeCommand(
+            given.required("command", SettingType.TEXT),
+            given.optional("timeout", TIMEOUT, RoleChangeCommand.DEFAULT_TIMEOUT));
+    given.reportUnknown();
+    return command;
   }
 
   /** A clone replaces the whole data directory, but the agent's promises must survive that. */

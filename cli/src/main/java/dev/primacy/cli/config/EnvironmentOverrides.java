@@ -17,7 +17,9 @@ import java.util.TreeSet;
 final class EnvironmentOverrides {
 
   private static final String PREFIX = "PRIMACY_";
-  private static final String[] OURS = {"MANAGER_", "AGENT_", "AGENTS_", "TLS_", "INSECURE_"};
+  private static final String[] OURS = {
+    "MANAGER_", "AGENT_", "AGENTS_", "TLS_", "INSECURE_", "LOG_"
+  };
 
   private final SortedMap<String, String> variables = new TreeMap<>();
   private final SortedSet<String> asked = new TreeSet<>();

@@ -1,6 +1,7 @@
 package dev.primacy.cli.config;
 
 import dev.primacy.agent.AgentSettings;
+import dev.primacy.cli.logging.LogSettings;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.tls.CertificateRole;
 import java.io.IOException;
@@ -42,6 +43,24 @@ public final class HostConfiguration {
     ConfigurationProblems findings = new ConfigurationProblems();
     Optional<HostSections> host = read(file, environment, CertificateRole.AGENT, findings);
     return result(host.map(HostSections::agents), findings);
+  }
+
+  /**
+   * Reads only the section {@code log}. An adapter's host may have no file, and then only the
+   * variables count.
+   */
+  public static Result<LogSettings> log(Path file, Map<String, String> environment) {
+    ConfigurationProblems findings = new ConfigurationProblems();
+    Section.ParseContext reading =
+        new Section.ParseContext(findings, new EnvironmentOverrides(environment));
+    ConfigurationProblems ofOthers = new ConfigurationProblems();
+    Section top =
+        text(file, ofOthers)
+            .flatMap(text -> Yaml.file(file.toString(), text, ofOthers))
+            .map(root -> Section.of(root, reading))
+            .orElseGet(() ->
+                new Section("", new ConfigurationProblem.Place(file.toString(), 0, 0), reading));
+    return result(Optional.of(HostSections.log(top)), findings);
   }
 
   /** Returns the mistakes in the file. Opens no certificate and no password file. */

@@ -1,6 +1,7 @@
 package dev.primacy.cli.config;
 
 import dev.primacy.agent.AgentSettings;
+import dev.primacy.cli.logging.LogSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.tls.CertificateHolder;
@@ -38,11 +39,20 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
     for (Section section : agentSections(top, findings)) {
       agents.add(new AgentSection(section, network, role, findings).read());
     }
+    var _ = log(top);
     requireSectionOf(role, top, findings);
     UniquenessCheck.check(managers, agents, top.place(), findings);
     top.reportUnknown();
     reading.environment().reportUnknown(findings);
     return new HostSections(managers, agents);
+  }
+
+  static LogSettings log(Section top) {
+    Section log = top.requiredSection("log");
+    String level = log.optional("level", SettingType.LOG_LEVEL, "info");
+    String format = log.optional("format", SettingType.literal("text", "json"), "text");
+    log.reportUnknown();
+    return new LogSettings(level, format.equals("json"));
   }
 
   Optional<ManagerSettings> manager() {

@@ -43,6 +43,14 @@ record SettingType<T>(String fix, T placeholder, Function<String, Optional<T>> p
   static final SettingType<Path> PATH =
       new SettingType<>("write an absolute path", Path.of("/stand-in"), SettingType::absolute);
 
+  static final SettingType<String> LOG_LEVEL =
+      new SettingType<>(
+          "write debug, info, warning or error",
+          "info",
+          text ->
+              Optional.of(text.toLowerCase(Locale.ROOT))
+                  .filter(word -> word.matches("debug|info|warn|warning|error")));
+
   static final SettingType<Boolean> FLAG =
       new SettingType<>(
           "write true or false",

@@ -37,9 +37,11 @@ public final class AgentCommand implements Runnable {
 
   @Override
   public void run() {
+    DaemonCommand.startLog(config.file(), context);
     List<AgentSettings> all =
         DaemonCommand.settings(
             HostConfiguration.agents(config.file(), context.environment()), context);
+
     DaemonCommand.run(() -> run(all));
   }
 
@@ -63,8 +65,10 @@ public final class AgentCommand implements Runnable {
   /** Reads the file again. With any mistake in it, nothing changes. */
   private synchronized void reload(List<RunningAgent> agents) {
     switch (HostConfiguration.agents(config.file(), context.environment())) {
-      case HostConfiguration.Result.Good<List<AgentSettings>>(List<AgentSettings> all) ->
-          agents.forEach(agent -> agent.reconfigure(all));
+      case HostConfiguration.Result.Good<List<AgentSettings>>(List<AgentSettings> all) -> {
+        DaemonCommand.startLog(config.file(), context);
+        agents.forEach(agent -> agent.reconfigure(all));
+      }
       case HostConfiguration.Result.Bad<List<AgentSettings>>(
               List<ConfigurationProblem> problems) -> {
         problems.forEach(problem -> LOGGER.warn("{}", problem));

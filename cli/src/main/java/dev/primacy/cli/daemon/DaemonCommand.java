@@ -2,11 +2,16 @@ package dev.primacy.cli.daemon;
 
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.config.ConfigurationProblem;
+import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.cli.config.HostConfiguration.Result;
+import dev.primacy.cli.logging.LogSettings;
+import dev.primacy.cli.logging.ProcessLog;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.FailureText;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
@@ -32,26 +37,46 @@ final class DaemonCommand {
     };
   }
 
+  /**
+   * Applies the section {@code log} of the host's file, and its variables. The caller reports their
+   * mistakes, with all others.
+   */
+  static void startLog(Path file, CommandContext shell) {
+    if (HostConfiguration.log(file, shell.environment())
+        instanceof Result.Good<LogSettings>(LogSettings good)) {
+      ProcessLog.use(good, shell.environment());
+    }
+  }
+
+  /** Returns the failure that ends a daemon. A log in JSON gets its message as one more event. */
+  static CommandFailure end(Exit exit, String reason) {
+    if (!ProcessLog.isJson()) {
+      return new CommandFailure(exit, reason);
+    }
+    LoggerFactory.getLogger(DaemonCommand.class).error(reason);
+    return new CommandFailure(exit, "");
+  }
+
   private static String sentence(IOException e) {
     if (e instanceof AccessDeniedException denied) {
       return denied.getFile() + ": permission denied; let this user read and write it";
     }
     String message = e.getMessage();
-    return message == null || message.isBlank() ? e.toString() : message;
+    return message == null || message.isBlank() ? FailureText.of(e) : message;
   }
 
   /** Runs a daemon until it ends, and logs the stack trace if a bug ended it. */
   static void run(Daemon daemon) {
     Logger logger = LoggerFactory.getLogger("dev.primacy");
     try {
-      throw new CommandFailure(Exit.FAILED, daemon.run());
+      throw end(Exit.FAILED, daemon.run());
     } catch (IOException e) {
-      throw new CommandFailure(Exit.FAILED, sentence(e));
+      throw end(Exit.FAILED, sentence(e));
     } catch (CompletionException e) {
       logger.error("the process ends because of a bug, a failed disk or a limit", e.getCause());
-      throw new CommandFailure(
+      throw end(
           Exit.FAILED,
-          "the process ended because of a bug, a failed disk or a limit: " + e.getCause());
+          "the process ended because of a bug, a failed disk or a limit: " + FailureText.of(e));
     } catch (CommandFailure e) {
       throw e;
     } catch (RuntimeException e) {

@@ -2,10 +2,13 @@ package dev.primacy.cli.daemon;
 
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.config.HostConfiguration;
+import dev.primacy.cli.logging.ProcessLog;
 import dev.primacy.cli.output.CheckText;
+import dev.primacy.cli.terminal.EnumText;
 import dev.primacy.manager.Manager;
 import dev.primacy.manager.config.BuildVersion;
 import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.wire.ApiEnums;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -34,9 +37,12 @@ public final class ManagerCommand implements Runnable {
 
   @Override
   public void run() {
+    DaemonCommand.startLog(config.file(), context);
     ManagerSettings settings =
         DaemonCommand.settings(
             HostConfiguration.manager(config.file(), context.environment()), context);
+
+    ProcessLog.from("", settings.id().name());
     DaemonCommand.run(() -> run(settings));
   }
 
@@ -47,10 +53,14 @@ public final class ManagerCommand implements Runnable {
     Runnable onLoopPass = SystemdNotifier.ofProcess(1).loop(0);
     while (true) {
       Manager manager =
-          Manager.start(settings, onLoopPass, status -> CheckText.of(status).problems());
+          Manager.start(
+              settings,
+              onLoopPass,
+              status -> CheckText.of(status).problems(),
+              reason -> EnumText.of(ApiEnums.NO_ACTION_REASON.write(reason)));
       running.set(manager);
       logger.info(
-          "manager={} version={} listens on {}",
+          "manager {} (version {}) listens on {}",
           settings.id(),
           BuildVersion.TEXT,
           settings.self().api());
@@ -58,7 +68,7 @@ public final class ManagerCommand implements Runnable {
       if (!end.startsAgain()) {
         return "the manager ended: " + end.reason();
       }
-      logger.warn("manager={} no longer takes part in the group: {}", settings.id(), end.reason());
+      logger.warn("manager {} no longer takes part in the group: {}", settings.id(), end.reason());
       close(running);
     }
   }

@@ -2,6 +2,8 @@ package dev.primacy.cli.daemon;
 
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.RemoteOptions;
+import dev.primacy.cli.config.HostConfiguration;
+import dev.primacy.cli.logging.ProcessLog;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.pooler.HaProxy;
@@ -53,9 +55,11 @@ public final class PoolerCommand implements Runnable {
     private Path socket = Path.of("");
 
     private final String program;
+    private final CommandContext context;
 
     ForAny(CommandContext context, String program) {
       this.program = program;
+      this.context = context;
       this.remote = new RemoteOptions(context);
     }
 
@@ -63,9 +67,12 @@ public final class PoolerCommand implements Runnable {
 
     @Override
     public void run() {
+      var log = HostConfiguration.log(HostConfiguration.DEFAULT_FILE, context.environment());
+      ProcessLog.use(DaemonCommand.settings(log, context), context.environment());
       Optional<TlsFiles> tls = remote.certificate(CertificateRole.CLIENT);
       try {
         String host = Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+        ProcessLog.from(cluster, host);
         String name = "%s on %s (%s)".formatted(program, host, socket);
         PoolerAdapter adapter =
             new PoolerAdapter(
@@ -73,7 +80,7 @@ public final class PoolerCommand implements Runnable {
         DaemonCommand.closeOnSignal(adapter);
         adapter.run();
       } catch (IOException e) {
-        throw new CommandFailure(Exit.CONFIGURATION, String.valueOf(e.getMessage()));
+        throw DaemonCommand.end(Exit.CONFIGURATION, String.valueOf(e.getMessage()));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }

@@ -3,6 +3,8 @@ package dev.primacy.cli.daemon;
 import dev.primacy.agent.Agent;
 import dev.primacy.agent.AgentSettings;
 import dev.primacy.agent.HostShutdown;
+import dev.primacy.cli.logging.ProcessLog;
+import dev.primacy.core.events.LogLine;
 import dev.primacy.manager.config.BuildVersion;
 import java.io.IOException;
 import java.util.List;
@@ -44,14 +46,14 @@ final class RunningAgent implements AutoCloseable {
   }
 
   private synchronized void startAgent() throws IOException {
+    nameInLog();
     Agent started = Agent.start(settings, onLoopPass, readHostFile);
     agent = started;
     LOGGER.info(
-        "cluster={} node={} version={} connects to the managers {}",
-        settings.cluster(),
+        "the agent of {} (version {}) connects to the managers at {}",
         settings.node(),
         BuildVersion.TEXT,
-        settings.managers());
+        LogLine.listOf(settings.managers()));
     started
         .ended()
         .thenAcceptAsync(this::follow)
@@ -59,6 +61,10 @@ final class RunningAgent implements AutoCloseable {
           ended.completeExceptionally(failure);
           return null;
         });
+  }
+
+  private void nameInLog() {
+    ProcessLog.from(settings.cluster().name(), settings.node().name());
   }
 
   private void follow(Agent.End end) {
@@ -73,11 +79,8 @@ final class RunningAgent implements AutoCloseable {
     if (agent == null) {
       return; // closed meanwhile
     }
-    LOGGER.warn(
-        "cluster={} node={} the agent starts again: {}",
-        settings.cluster(),
-        settings.node(),
-        reason);
+    nameInLog();
+    LOGGER.warn("the agent of {} starts again: {}", settings.node(), reason);
     try {
       close();
       startAgent();
@@ -89,6 +92,7 @@ final class RunningAgent implements AutoCloseable {
   /** Lets the agent apply what a changed configuration file says. */
   synchronized void reconfigure(List<AgentSettings> all) {
     if (agent != null) {
+      nameInLog();
       agent.reconfigure(all);
       all.stream()
           .filter(s -> s.cluster().equals(settings.cluster()) && s.node().equals(settings.node()))
@@ -100,6 +104,7 @@ final class RunningAgent implements AutoCloseable {
   /** Reports that a changed configuration file was refused. */
   synchronized void refuseConfiguration(String problem) {
     if (agent != null) {
+      nameInLog();
       agent.refuseConfiguration(problem);
     }
   }
@@ -109,6 +114,7 @@ final class RunningAgent implements AutoCloseable {
     Agent running;
     synchronized (this) {
       running = agent;
+      nameInLog();
     }
     if (running != null && HostShutdown.isUnderWay()) {
       running.leaveHost();

@@ -4,6 +4,7 @@ import dev.primacy.agent.AgentSettings;
 import dev.primacy.agent.VirtualIp;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.config.HostConfiguration;
+import dev.primacy.cli.logging.ProcessLog;
 import dev.primacy.core.id.Address;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
@@ -44,11 +45,15 @@ public final class VirtualIpCommand implements Runnable {
 
   @Override
   public void run() {
+    DaemonCommand.startLog(config.file(), context);
     Inet4Address wanted = address();
+    AgentSettings node = node();
+
+    ProcessLog.from(node.cluster().name(), node.node().name());
     try {
-      new VirtualIp(node(), wanted).run();
+      new VirtualIp(node, wanted).run();
     } catch (IOException e) {
-      throw new CommandFailure(Exit.FAILED, String.valueOf(e.getMessage()));
+      throw DaemonCommand.end(Exit.FAILED, String.valueOf(e.getMessage()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -96,6 +96,10 @@ public record ServerFindingText(String cluster, String node, String restart) {
       case SERVER_FINDING_KIND_CONFIGURATION_BEHIND ->
           "has not applied version %s of the configuration yet; it does so as soon as its agent runs and is not paused"
               .formatted(f.getOther());
+      case SERVER_FINDING_KIND_ROLE_CHANGE_FAILED ->
+          ("on_role_change for the role %s %s; PostgreSQL is not affected; the agent's log has"
+                  + " the output; to run it again, type on %s: systemctl reload primacy-agent")
+              .formatted(f.getValue(), f.getCause(), node);
       case SERVER_FINDING_KIND_UNREAD_SLOT ->
           ("the replication slot %s keeps %s of WAL, and no program reads it; if it is no longer"
                   + " needed, run on %s: select pg_drop_replication_slot('%s')")

@@ -5,6 +5,7 @@ import dev.primacy.consensus.leadership.KnownLeader.LeaderTerm;
 import dev.primacy.consensus.leadership.LeaderSuccession.Agreed;
 import dev.primacy.consensus.leadership.LeaderSuccession.NotAgreed;
 import dev.primacy.consensus.leadership.LeaderSuccession.Survivor;
+import dev.primacy.os.FailureText;
 import dev.primacy.raft.v1.LeaderCheckRequest;
 import dev.primacy.raft.v1.LeaderCheckResponse;
 import java.io.IOException;
@@ -121,9 +122,7 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
         && knownLeader.current().filter(leaderTerm::equals).isPresent()
         && knownLeader.claim(leaderTerm)) {
       LOGGER.info(
-          "the leader {} has ended, so this manager starts an election; its rank is {}",
-          leaderTerm.leader(),
-          rank);
+          "the leader {} has ended, so this manager starts an election", leaderTerm.leader());
     }
   }
 
@@ -182,7 +181,7 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
       attempt.make();
     } catch (IOException | RuntimeException e) {
       // A closing division throws exceptions. The election timeout still detects a lost leader.
-      LOGGER.warn("cannot check whether the leader has crashed: {}", e.toString());
+      LOGGER.warn("cannot check whether the leader has crashed: {}", FailureText.of(e));
     }
   }
 

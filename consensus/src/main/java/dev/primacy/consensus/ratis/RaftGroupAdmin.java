@@ -3,6 +3,7 @@ package dev.primacy.consensus.ratis;
 import dev.primacy.consensus.GroupChangeResult;
 import dev.primacy.consensus.Member;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.os.FailureText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,7 +72,7 @@ final class RaftGroupAdmin {
               STEPPING_DOWN_MILLIS);
       return within(FOR_TRANSFER_SECONDS, server.transferLeadershipAsync(request));
     } catch (IOException | RuntimeException e) {
-      return failed(e.toString()); // Ratis also throws while it closes
+      return failed(FailureText.of(e)); // Ratis also throws while it closes
     }
   }
 
@@ -96,7 +97,7 @@ final class RaftGroupAdmin {
       newcomer.map(Member::peer).ifPresent(next::add);
       return within(FOR_MEMBERS_SECONDS, server.setConfigurationAsync(request(current, next)));
     } catch (IOException | RuntimeException e) {
-      return failed(e.toString()); // Ratis also throws while it closes
+      return failed(FailureText.of(e)); // Ratis also throws while it closes
     }
   }
 

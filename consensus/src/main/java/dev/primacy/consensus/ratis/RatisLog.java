@@ -19,6 +19,7 @@ import dev.primacy.consensus.transport.LeaderCrashCheckService;
 import dev.primacy.consensus.transport.RaftPortLimiter;
 import dev.primacy.consensus.transport.RaftPortSecurity;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.os.FailureText;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -252,7 +253,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     } catch (IOException | RuntimeException e) {
       // A closed division throws exceptions. A division that cannot be checked is not trusted
       // either.
-      events.fail("cannot read the state of the Raft division: " + e);
+      events.fail("cannot read the state of the Raft division: " + FailureText.of(e));
     }
   }
 

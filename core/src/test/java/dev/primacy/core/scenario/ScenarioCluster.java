@@ -10,6 +10,9 @@ import dev.primacy.core.control.Controller;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.control.ControllerOutput;
 import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.events.ClusterEvents;
+import dev.primacy.core.events.LogLine;
+import dev.primacy.core.events.NodeEvents;
 import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.evidence.Verdict;
@@ -44,6 +47,8 @@ final class ScenarioCluster {
   private final SortedMap<NodeId, ScenarioNode> nodes = new TreeMap<>();
   private final ArrayDeque<Runnable> mail = new ArrayDeque<>();
   private final List<String> diary = new ArrayList<>();
+  private final SortedMap<String, ClusterEvents> events = new TreeMap<>();
+  private final List<Logged> journal = new ArrayList<>();
   private ClusterState state;
   private MonoTime now = new MonoTime(0);
   private String leader = "m1";
@@ -59,7 +64,11 @@ final class ScenarioCluster {
       nodes.put(
           id,
           new ScenarioNode(
-              id, NodeSettings.at(name), new ScenarioServer(name, network), diary::add));
+              id,
+              NodeSettings.at(name),
+              new ScenarioServer(name, network),
+              diary::add,
+              new NodeEvents(line -> journal.add(new Logged(now, name, line)))));
     }
     tell(leader, new ControllerInput.LeadershipGained(term));
   }
@@ -76,6 +85,16 @@ final class ScenarioCluster {
   List<String> diary() {
     List<String> since = List.copyOf(diary);
     diary.clear();
+    return since;
+  }
+
+  /** A line in the log of a manager, or of a node's agent. */
+  record Logged(MonoTime at, String by, LogLine line) {}
+
+  /** Returns what all processes have logged since the last call. */
+  List<Logged> journal() {
+    List<Logged> since = List.copyOf(journal);
+    journal.clear();
     return since;
   }
 
@@ -174,6 +193,14 @@ final class ScenarioCluster {
           Objects.requireNonNull(controllers.get(manager)).on(input, now)) {
         obey(manager, output);
       }
+      Controller controller = Objects.requireNonNull(controllers.get(manager));
+      events
+          .computeIfAbsent(
+              manager,
+              _ ->
+                  new ClusterEvents(
+                      Object::toString, line -> journal.add(new Logged(now, manager, line)), now))
+          .see(controller.view(now), controller.waiting());
     });
   }
 

@@ -1,6 +1,7 @@
 package dev.primacy.core.scenario;
 
 import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.events.NodeEvents;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
@@ -23,13 +24,20 @@ final class ScenarioNode {
   final ScenarioServer server;
   private final NodeSettings settings;
   private final Consumer<String> diary;
+  private final NodeEvents events;
   private String said = "";
   private NodeController agent;
   private long agentIncarnation = 1;
   private boolean speaks = true;
   private boolean firewalled;
 
-  ScenarioNode(NodeId id, NodeSettings settings, ScenarioServer server, Consumer<String> diary) {
+  ScenarioNode(
+      NodeId id,
+      NodeSettings settings,
+      ScenarioServer server,
+      Consumer<String> diary,
+      NodeEvents events) {
+    this.events = events;
     this.id = id;
     this.settings = settings;
     this.server = server;
@@ -86,6 +94,7 @@ final class ScenarioNode {
     for (int i = 0; i < MOST_STEPS; i++) {
       LocalFacts facts = server.observe();
       NodeControllerResult step = agent.next(facts, now);
+      events.see(agent.report(facts, now), step, now);
       if (speaks()) {
         publish.accept(agent.report(facts, now));
       }

@@ -127,6 +127,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     if (report.isPresent()) {
       enrolled = report.get().memory().enrolled();
       measureInterval();
+      hurryIfNewOrder(report.get());
       latest = report;
       streams.reported(this, from, report.get(), message.getDetails());
       acknowledgeReport(from, report.get());
@@ -152,6 +153,19 @@ final class AgentStream implements StreamObserver<AgentMessage> {
             answeredAsFollower = group.role() != LogStatus.Role.LEADER;
             send(ManagerMessage.newBuilder().setHeard(heard).build());
           });
+    }
+  }
+
+  /**
+   * A new primary learns from the answer that it is confirmed, and its on_role_change waits for
+   * that.
+   */
+  private void hurryIfNewOrder(AgentReport next) {
+    if (next.server() instanceof ObservedServer.Primary
+        && latest
+            .filter(last -> last.memory().accepted().isBefore(next.memory().accepted()))
+            .isPresent()) {
+      answeredAt = heardAt - ANSWER_NANOS;
     }
   }
 

@@ -451,10 +451,11 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
   private void tell(Key key, List<AgentStream> all) {
     if (all.size() > 1) {
-      LOGGER.error(
-          "cluster={} node={} has two agents, so it gets no orders and no failover; stop the copy",
-          key.cluster(),
-          key.node());
+      LOGGER
+          .atError()
+          .addKeyValue("cluster", key.cluster())
+          .log(
+              "{} has two agents, so it gets no orders and no failover; stop the copy", key.node());
     }
     post(key, all);
   }

@@ -34,11 +34,13 @@ final class AgentsOfLostClusters {
     }
     if (all.isEmpty()) {
       // No warning, because a manager knows no cluster for a moment after its start.
-      LOGGER.info(
-          "cluster={} is unknown to this manager, but the agent of node={} keeps its"
-              + " record; if this message comes again: primacy status",
-          key.cluster(),
-          key.node());
+      LOGGER
+          .atInfo()
+          .addKeyValue("cluster", key.cluster())
+          .log(
+              "this manager does not know the cluster yet, but the agent of {} keeps its record;"
+                  + " if this message comes again: primacy status",
+              key.node());
     }
     all.removeIf(other -> other.instance() == stream.instance() || !other.isLive());
     all.add(stream);

@@ -6,6 +6,7 @@ import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.FailureText;
 import dev.primacy.wire.ReportMapper;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -70,7 +71,7 @@ public final class HighWaterMarkFile implements AutoCloseable {
     } catch (NoSuchFileException e) {
       return Collections.emptySortedMap();
     } catch (IOException | IllegalArgumentException e) {
-      LOGGER.warn("{} is damaged and will be replaced: {}", file, e.toString());
+      LOGGER.warn("{} is damaged and will be replaced: {}", file, FailureText.of(e));
       return Collections.emptySortedMap();
     }
   }
@@ -101,7 +102,8 @@ public final class HighWaterMarkFile implements AutoCloseable {
     } catch (IOException e) {
       if (!failing) {
         LOGGER.warn(
-            "cannot save how far each node has come, and continue without it: {}", e.toString());
+            "cannot save how far each node has come, and continue without it: {}",
+            FailureText.of(e));
       }
       failing = true;
     }

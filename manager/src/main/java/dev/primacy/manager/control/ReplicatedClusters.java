@@ -21,6 +21,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.os.Deadline;
+import dev.primacy.os.FailureText;
 import dev.primacy.os.WallClock;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
@@ -170,7 +171,7 @@ public final class ReplicatedClusters {
     try {
       return log.submit(entry).toCompletableFuture().get(COMMIT_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException | ExecutionException e) {
-      return new SubmissionResult.Unknown<>("the Raft log did not answer: " + e);
+      return new SubmissionResult.Unknown<>("the Raft log did not answer: " + FailureText.of(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return new SubmissionResult.Unknown<>("interrupted");

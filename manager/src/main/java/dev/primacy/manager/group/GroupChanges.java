@@ -22,6 +22,7 @@ import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.os.FailureText;
 import io.grpc.StatusRuntimeException;
 import java.util.List;
 import java.util.Optional;
@@ -218,7 +219,7 @@ public final class GroupChanges {
                 .build());
     Member newcomer =
         new Member(manager, joined.getIncarnation(), joined.getAddress(), joined.getApi());
-    LOGGER.info("{} is being added to the group", newcomer);
+    LOGGER.info("manager {} is being added to the group", newcomer.id());
     var _ = membership.log().add(newcomer).thenAccept(change -> say(newcomer, change));
     return newcomer.api();
   }
@@ -245,7 +246,11 @@ public final class GroupChanges {
             membership.log().handOver(next),
             PROOF_SECONDS,
             why -> new GroupChangeResult.Failed(why));
-    LOGGER.info("{} is to leave the group, so {} has to lead: {}", leaving, next, result);
+    LOGGER.info(
+        "{} is to leave the group, so {} has to lead{}",
+        leaving,
+        next,
+        result instanceof GroupChangeResult.Failed(String why) ? ", which has failed: " + why : "");
     throw ReplicatedClusters.notLeading(Optional.of(next));
   }
 
@@ -271,7 +276,7 @@ public final class GroupChanges {
     try {
       return stage.toCompletableFuture().get(seconds, TimeUnit.SECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      return unknown.apply(e.toString());
+      return unknown.apply(FailureText.of(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return unknown.apply("interrupted");
@@ -284,10 +289,11 @@ public final class GroupChanges {
 
   private static void say(Member newcomer, GroupChangeResult change) {
     switch (change) {
-      case GroupChangeResult.Done _ -> LOGGER.info("{} is a member of the group now", newcomer);
+      case GroupChangeResult.Done _ ->
+          LOGGER.info("manager {} is a member of the group now", newcomer.id());
       case GroupChangeResult.Failed(String reason) ->
           LOGGER.warn(
-              "{} was not added to the group yet: {}; repeat the command", newcomer, reason);
+              "{} was not added to the group yet: {}; repeat the command", newcomer.id(), reason);
     }
   }
 }

@@ -26,10 +26,10 @@ public record HandoverHandler(Function<SwitchoverRequest, SwitchoverResponse> sw
                   Refusal.Reason.NOT_ALLOWED, caller + " may not move the primary from " + agent)
               .toException();
         });
-    LOGGER.info(
-        "cluster={} node={} shuts down, and requests a switchover",
-        request.getCluster(),
-        request.getNode());
+    LOGGER
+        .atInfo()
+        .addKeyValue("cluster", request.getCluster())
+        .log("the host of {} shuts down, and requests a switchover", request.getNode());
     SwitchoverResponse response =
         switchovers.apply(
             SwitchoverRequest.newBuilder()

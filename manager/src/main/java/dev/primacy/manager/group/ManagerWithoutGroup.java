@@ -20,6 +20,7 @@ import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.Member;
 import dev.primacy.consensus.storage.RaftDirectory;
+import dev.primacy.core.events.LogLine;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.manager.config.BuildVersion;
 import dev.primacy.manager.config.ManagerSettings;
@@ -210,7 +211,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
             ? "this manager is being added to the group of " + String.join(" and ", members)
             : members.isEmpty() && unusable.isEmpty()
                 ? "no failover until all %d managers run and form a new group; running: %s"
-                    .formatted(settings.peers().size(), founding.waiting())
+                    .formatted(settings.peers().size(), LogLine.listOf(founding.waiting()))
                 : "this manager takes no part in the group of %s: %s. %s"
                     .formatted(
                         members.isEmpty() ? "the other managers" : String.join(" and ", members),

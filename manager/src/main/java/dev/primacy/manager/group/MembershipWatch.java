@@ -1,5 +1,6 @@
 package dev.primacy.manager.group;
 
+import dev.primacy.consensus.LogStatus;
 import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.manager.peers.PeerManagers;
 import java.util.Optional;
@@ -7,6 +8,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Follows the members of the Raft group, stays connected to them, and detects that this manager is
@@ -16,9 +20,13 @@ import java.util.function.Consumer;
 public final class MembershipWatch implements AutoCloseable {
 
   private static final long EVERY_SECONDS = 1;
+  private static final Logger LOGGER = LoggerFactory.getLogger(MembershipWatch.class);
 
   private final JoinedGroup membership;
   private final PeerManagers peers;
+  private final GroupEvents events =
+      new GroupEvents(
+          line -> LOGGER.atLevel(line.isWarning() ? Level.WARN : Level.INFO).log(line.text()));
   private final Consumer<String> outdated;
   private final ScheduledExecutorService scheduler =
       Executors.newSingleThreadScheduledExecutor(
@@ -42,7 +50,9 @@ public final class MembershipWatch implements AutoCloseable {
   private void check() {
     peers.follow(membership);
     peers.keepConnected();
-    if (membership.log().status().leader().isEmpty()) {
+    LogStatus status = membership.log().status();
+    events.see(status, peers.connected());
+    if (status.leader().isEmpty()) {
       outdated().ifPresent(outdated);
     }
   }

@@ -11,6 +11,7 @@ import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
 import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.events.LogLine;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Names;
 import dev.primacy.core.id.NodeId;
@@ -84,15 +85,15 @@ final class ClusterRecovery {
       return answer(last, false);
     }
     RecoverCluster change = last.entry(gone, generation);
-    LOGGER.warn(
-        "cluster={} is being recovered from its agents at epoch {}, revision {} at the request of {}; heard {}, missing {}, doubt {}",
-        cluster,
-        last.record().epoch(),
-        last.record().revision(),
-        request.getRequestedBy(),
-        last.heard(),
-        last.missing(),
-        last.doubt());
+    LOGGER
+        .atWarn()
+        .addKeyValue("cluster", cluster)
+        .log(
+            "the record of epoch {} is recovered from {} at the request of {}; missing nodes: {}",
+            last.record().epoch(),
+            LogLine.listOf(last.heard()),
+            request.getRequestedBy(),
+            LogLine.listOf(last.missing()));
     return answer(last, clusters.commit(change).result() == AllClusters.Outcome.DONE);
   }
 
@@ -161,7 +162,7 @@ final class ClusterRecovery {
       return copy.isPresent() ? Optional.of(ClusterRecordText.read(copy.text())) : Optional.empty();
     } catch (UnreadableException e) {
       LOGGER.error(
-          "node={} keeps a record that this version cannot read, so the recovery ignores it: {}",
+          "{} keeps a record that this version cannot read, so the recovery ignores it: {}",
           node,
           e.getMessage());
       return Optional.empty();

@@ -18,6 +18,7 @@ import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.config.OtherManagers;
 import io.grpc.CallOptions;
 import io.grpc.ChannelCredentials;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -94,6 +95,20 @@ public final class PeerManagers implements AutoCloseable {
   /** Returns the other managers that this one knows. */
   public OtherManagers others() {
     return others;
+  }
+
+  /** Returns for each other manager whether a connection to it is open. This sends nothing. */
+  public synchronized SortedMap<ManagerId, Boolean> connected() {
+    SortedMap<ManagerId, Boolean> open = new TreeMap<>();
+    others
+        .addresses()
+        .forEach((manager, addresses) ->
+            open.put(
+                manager,
+                addresses.stream()
+                    .map(channels::get)
+                    .anyMatch(c -> c != null && c.getState(false) == ConnectivityState.READY)));
+    return open;
   }
 
   /** Returns the number of all managers, including this one. */

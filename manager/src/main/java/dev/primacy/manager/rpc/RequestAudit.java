@@ -12,12 +12,16 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * Records each request by which an operator may change something: who sent it, from where, and the
@@ -30,6 +34,7 @@ final class RequestAudit implements ServerInterceptor {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(RequestAudit.class);
   private static final int LONGEST_TEXT = 2000;
+  private static final Pattern NAME = Pattern.compile("^[A-Z]\\w+| \\w+=|\\b[A-Z]+(_[A-Z]+)+");
   private static final String UNKNOWN = "outcome unknown: ";
 
   private final Consumer<RequestRecord> history;
@@ -84,8 +89,7 @@ final class RequestAudit implements ServerInterceptor {
       isForHistory = !isDryRun(request);
       record.setCluster(brief(field(request, "cluster").orElse("").toString()));
       record.setRequest(brief(getMethodDescriptor().getBareMethodName() + arguments(request)));
-      LOGGER.info(
-          "cluster={} {} requests {}", record.getCluster(), record.getBy(), record.getRequest());
+      log().log("{} requests: {}", record.getBy(), inWords(record.getRequest()));
     }
 
     @Override
@@ -106,8 +110,19 @@ final class RequestAudit implements ServerInterceptor {
       super.close(status, trailers);
     }
 
+    private LoggingEventBuilder log() {
+      return LOGGER
+          .atLevel(isForHistory ? Level.INFO : Level.DEBUG)
+          .addKeyValue("cluster", record.getCluster());
+    }
+
     void ended() {
-      LOGGER.info("{} requested {}: {}", record.getBy(), record.getRequest(), record.getAnswer());
+      log()
+          .log(
+              "the request of {} ({}) has ended: {}",
+              record.getBy(),
+              inWords(record.getRequest()),
+              inWords(record.getAnswer()));
       if (isForHistory) {
         history.accept(record.build());
       }
@@ -116,6 +131,16 @@ final class RequestAudit implements ServerInterceptor {
 
   static boolean isDryRun(Message request) {
     return field(request, "dry_run").orElse(false).equals(true);
+  }
+
+  /** Turns "RemoveNode node=pg3" into "remove node, node pg3". */
+  static String inWords(String recorded) {
+    return NAME.matcher(recorded)
+        .replaceAll(name ->
+            name.group()
+                .replace(" ", ", ")
+                .replaceAll("(?<=[a-z])(?=[A-Z])|[_=]", " ")
+                .toLowerCase(Locale.ROOT));
   }
 
   private static String outcome(Message answer) {

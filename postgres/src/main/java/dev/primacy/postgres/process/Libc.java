@@ -81,6 +81,14 @@ public final class Libc {
     return (int) call(KILL, pid, signal) == 0;
   }
 
+  /** Kills all processes of the group that this process leads. */
+  public static void killGroup(int leader) {
+    if (leader <= 1) {
+      throw new IllegalArgumentException("no process group: " + leader);
+    }
+    call(KILL, -leader, SIGKILL);
+  }
+
   /**
    * Makes this process react to a signal again. After {@code nohup} it ignores SIGHUP, and Java
    * then accepts no handler for it.

@@ -1,5 +1,6 @@
 package dev.primacy.postgres.session;
 
+import dev.primacy.os.FailureText;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -114,7 +115,8 @@ public final class SuperuserSession implements AutoCloseable {
     try {
       properties.setProperty("options", SessionOptions.forSuperuser(config));
     } catch (IOException e) {
-      throw new SQLException("the version of PostgreSQL is unknown: " + e, "08001", e);
+      throw new SQLException(
+          "the version of PostgreSQL is unknown: " + FailureText.of(e), "08001", e);
     }
     properties.putAll(more);
     // Any role with CREATEDB can name a database so that it would add parameters to the URL.

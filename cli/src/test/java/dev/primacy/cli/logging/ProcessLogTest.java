@@ -1,0 +1,87 @@
+package dev.primacy.cli.logging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import dev.primacy.cli.config.HostConfiguration;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+final class ProcessLogTest {
+
+  private final LoggerContext loggers = new LoggerContext();
+
+  @Test
+  void theJournalGetsAPriorityAndNeitherTimeNorClassName() {
+    assertThat(line(false, true, new UncheckedIOException(new AccessDeniedException("/a\n<0>b"))))
+        .isEqualTo("<4>orders: cannot \"save\": /a <0>b: access denied\n");
+  }
+
+  @Test
+  void aBugKeepsItsStackTrace() {
+    assertThat(line(false, true, new IllegalStateException()).lines())
+        .hasSizeGreaterThan(2)
+        .allMatch(line -> line.startsWith("<4>"));
+    assertThat(line(true, false, new IllegalStateException()))
+        .hasLineCount(1)
+        .contains("stack_trace");
+  }
+
+  @Test
+  void jsonNamesTheSource() {
+    assertThat(line(true, false, new IOException("full")))
+        .startsWith("{\"time\":\"2")
+        .endsWith(
+            "'level':'warning','message':'cannot \\'save\\': full','cluster':'orders','node':'pg1'}\n"
+                .replace('\'', '"'));
+  }
+
+  @Test
+  void anInheritedVariableDoesNotMakeAJournal() {
+    assertThat(ProcessLog.isJournal(Map.of("JOURNAL_STREAM", "0:0"))).isFalse();
+  }
+
+  @Test
+  void ratisMaySpeakOfItsDiskButNotOfLostManagers() {
+    ProcessLog.setLevels(loggers, Level.INFO);
+    assertThat(
+            loggers.getLogger("org.apache.ratis.grpc.server.GrpcLogAppender").getEffectiveLevel())
+        .isEqualTo(Level.ERROR);
+    assertThat(
+            loggers
+                .getLogger("org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogWorker")
+                .isWarnEnabled())
+        .isTrue();
+  }
+
+  @Test
+  void variablesWorkWithoutAFile() {
+    Path none = Path.of("missing.yaml");
+    assertThat(
+            HostConfiguration.log(
+                none, Map.of("PRIMACY_LOG_LEVEL", "DEBUG", "PRIMACY_LOG_FORMAT", "json")))
+        .isEqualTo(new HostConfiguration.Result.Good<>(new LogSettings("debug", true)));
+    assertThat(HostConfiguration.log(none, Map.of("PRIMACY_LOG_LEVEL", "loud")).toString())
+        .contains("write debug, info, warning or error");
+  }
+
+  private String line(boolean isJson, boolean isJournal, Throwable failure) {
+    LoggingEvent event =
+        new LoggingEvent(
+            "",
+            loggers.getLogger("dev.primacy"),
+            Level.WARN,
+            "cannot \"save\"",
+            failure,
+            new Object[0]);
+    event.setMDCPropertyMap(Map.of());
+    return new LineLayout(isJson, isJournal, () -> Map.of("cluster", "orders", "node", "pg1"))
+        .doLayout(event);
+  }
+}

@@ -1,0 +1,186 @@
+package dev.primacy.core.events;
+
+import static dev.primacy.core.events.LogLine.info;
+import static dev.primacy.core.events.LogLine.warning;
+
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.observation.NodeObservations;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.units.Amounts;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.NoActionReason;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Finds the events of one cluster for a manager's log, and tells each one once. Not thread-safe.
+ */
+public final class ClusterEvents {
+
+  // Shorter troubles are usual on a busy host, and end by themselves.
+  private static final Duration LASTING_SUSPICION = Duration.ofSeconds(1);
+  private static final Duration LASTING = Duration.ofSeconds(5);
+
+  private final Function<NoActionReason, String> reasons;
+  private final Consumer<LogLine> log;
+  private final MonoTime started;
+  private final WriteGapMeter gaps = new WriteGapMeter();
+  private final Set<Verdict> toldVerdicts = new TreeSet<>();
+  private final Set<String> toldReasons = new TreeSet<>();
+  private final Set<NodeId> silent = new TreeSet<>();
+  private final Set<NodeId> down = new TreeSet<>();
+  private Optional<ClusterState> told = Optional.empty();
+  private MonoTime hadPrimaryAt;
+  private boolean commitsWait;
+
+  /**
+   * @param reasons the words of {@code primacy status} for why the leader does nothing
+   */
+  public ClusterEvents(
+      Function<NoActionReason, String> reasons, Consumer<LogLine> log, MonoTime now) {
+    this.reasons = reasons;
+    this.log = log;
+    started = now;
+    hadPrimaryAt = now;
+  }
+
+  /** Logs what has happened since the last view. */
+  public void see(ClusterView view, Optional<NoActionReason> waiting) {
+    Optional<Duration> gap = gaps.next(view);
+    ClusterState state = view.state();
+    if (told.isEmpty()) {
+      if (mayReplayOldEntries(view)) {
+        return;
+      }
+      state
+          .confirmed()
+          .ifPresent(p ->
+              log.accept(
+                  info(
+                      "the last confirmed primary is %s (epoch %s)"
+                          .formatted(p.primary(), p.epoch()))));
+    } else if (told.get().revision() != state.revision()) {
+      new StateChanges(told.get(), state, log).tell(gap);
+    }
+    Optional<PrimaryEpoch> primary = state.confirmed().filter(p -> p.epoch().equals(state.epoch()));
+    if (told.filter(old -> old.epoch().equals(state.epoch())).isEmpty()) {
+      toldVerdicts.clear();
+    }
+    told = Optional.of(state);
+    primary.ifPresent(p -> primary(p.primary(), view));
+    for (NodeId node : state.nodes().ids()) {
+      if (primary.filter(p -> p.primary().equals(node)).isEmpty()) {
+        otherNode(node, view);
+      }
+    }
+    outage(view, primary.isPresent(), waiting);
+    commits(view);
+  }
+
+  /**
+   * A manager that starts applies old entries again, which are no news. The agents' orders show
+   * where the present is.
+   */
+  private boolean mayReplayOldEntries(ClusterView view) {
+    return !lasts(started, LASTING.multipliedBy(2), view)
+        && view.state().revision()
+            < view.observationsByNode().values().stream()
+                .flatMap(node -> node.report().stream())
+                .mapToLong(heard -> heard.report().memory().accepted().index())
+                .max()
+                .orElse(Long.MAX_VALUE);
+  }
+
+  private void primary(NodeId node, ClusterView view) {
+    Verdict verdict = view.judgement().verdict();
+    if (view.judgement().isUnsuspicious()) {
+      if (!toldVerdicts.isEmpty()) {
+        log.accept(info(node + " is healthy again, and stays primary"));
+      }
+      toldVerdicts.clear();
+    } else if ((hasFailed(view)
+            || view.suspectedSince()
+                .filter(since -> lasts(since, LASTING_SUSPICION, view))
+                .isPresent())
+        && toldVerdicts.add(verdict)) {
+      log.accept(
+          warning(VerdictText.of(new EpochCause(node, verdict, view.judgement().evidence()))));
+    }
+  }
+
+  private void otherNode(NodeId node, ClusterView view) {
+    Optional<NodeObservations.Heard> last = view.observations(node).report();
+    MonoTime heardAt = last.map(NodeObservations.Heard::at).orElse(started);
+    if (lasts(heardAt, LASTING, view)) {
+      if (silent.add(node)) {
+        log.accept(
+            warning(
+                "the agent of %s has not answered for %s"
+                    .formatted(node, Amounts.millis(view.now().millisSince(heardAt)))));
+      }
+    } else if (silent.remove(node)) {
+      log.accept(info("the agent of " + node + " answers again"));
+    }
+    last.map(NodeObservations.Heard::report).ifPresent(this::standby);
+  }
+
+  private void standby(AgentReport report) {
+    if (report.server() instanceof ObservedServer.Down
+        && report.memory().goal() instanceof Goal.BeStandby
+        && down.add(report.node())) {
+      log.accept(warning("PostgreSQL on the standby " + report.node() + " is down"));
+    } else if (report.server() instanceof ObservedServer.Standby && down.remove(report.node())) {
+      log.accept(info("PostgreSQL on the standby " + report.node() + " runs again"));
+    }
+  }
+
+  private void outage(ClusterView view, boolean isConfirmed, Optional<NoActionReason> waiting) {
+    if (!view.state().hasHadPrimary() || (isConfirmed && !hasFailed(view))) {
+      hadPrimaryAt = view.now();
+      if (view.isPrimaryUp()) {
+        toldReasons.clear();
+      }
+    } else if (lasts(hadPrimaryAt, LASTING, view)) {
+      String why = waiting.map(reasons).orElse("");
+      if ((toldReasons.isEmpty() || !why.isEmpty()) && toldReasons.add(why)) {
+        log.accept(
+            warning(
+                "there has been no working primary for %s; %s"
+                    .formatted(
+                        Amounts.millis(view.now().millisSince(hadPrimaryAt)),
+                        why.isEmpty() ? "to see why: primacy status " + view.state().id() : why)));
+      }
+    }
+  }
+
+  private void commits(ClusterView view) {
+    boolean waits = view.shortSince().filter(since -> lasts(since, LASTING, view)).isPresent();
+    if (view.isPrimaryUp() && waits != commitsWait) {
+      commitsWait = waits;
+      log.accept(
+          waits
+              ? warning(
+                  "writes wait, because too few synchronous standbys are connected to the primary")
+              : info("writes no longer wait for missing standbys"));
+    }
+  }
+
+  private static boolean hasFailed(ClusterView view) {
+    return NoActionReason.againstFailover(view.judgement().verdict()).isEmpty();
+  }
+
+  private static boolean lasts(MonoTime since, Duration time, ClusterView view) {
+    return view.now().since(since).compareTo(time) >= 0;
+  }
+}

@@ -1,0 +1,207 @@
+package dev.primacy.core.events;
+
+import static dev.primacy.core.events.LogLine.info;
+import static dev.primacy.core.events.LogLine.warning;
+
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.node.NodeControllerResult;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.time.MonoTime;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/**
+ * Finds the events of one node for its agent's log. A step that is tried again and again is told
+ * once. Not thread-safe.
+ */
+public final class NodeEvents {
+
+  private static final Duration LASTING = Duration.ofSeconds(5);
+
+  private final Consumer<LogLine> log;
+  // The lines since the node last was as ordered, in this epoch.
+  private final Set<String> told = new TreeSet<>();
+  private Optional<AgentReport> last = Optional.empty();
+  private Optional<NodeControllerResult> lastStep = Optional.empty();
+  private MonoTime stepSince = new MonoTime(0);
+  private boolean isExpectedToRun;
+  private boolean hasToldOfWaiting;
+
+  public NodeEvents(Consumer<LogLine> log) {
+    this.log = log;
+  }
+
+  /** Takes the newest report, and the step that follows from it. */
+  public void see(AgentReport report, NodeControllerResult step, MonoTime now) {
+    last.ifPresent(before -> changes(before, report));
+    last = Optional.of(report);
+    if (lastStep.filter(step::equals).isEmpty()) {
+      lastStep = Optional.of(step);
+      stepSince = now;
+    }
+    switch (step) {
+      case NodeControllerResult.Remember _ -> {}
+      case NodeControllerResult.Do(LocalEffect effect) -> {
+        if (effect instanceof LocalEffect.Stop
+            || effect instanceof LocalEffect.StopCleanly
+            || effect instanceof LocalEffect.Rewind) {
+          isExpectedToRun = false;
+        }
+        doing(effect, report).ifPresent(this::once);
+      }
+      case NodeControllerResult.Rest(var why) when why == NodeControllerResult.Why.AS_ORDERED ->
+          asOrdered(report);
+      case NodeControllerResult.Rest(var why) -> {
+        if (now.since(stepSince).compareTo(LASTING) >= 0) {
+          waiting(why, report)
+              .ifPresent(line -> {
+                once(line);
+                hasToldOfWaiting = true;
+              });
+        }
+      }
+    }
+  }
+
+  private void asOrdered(AgentReport report) {
+    isExpectedToRun =
+        report.server() instanceof ObservedServer.Primary
+            || report.server() instanceof ObservedServer.Standby
+            || (isExpectedToRun && report.server() instanceof ObservedServer.Unresponsive);
+    if (hasToldOfWaiting && isExpectedToRun) {
+      log.accept(info("PostgreSQL on " + report.node() + " now runs as it should"));
+    }
+    hasToldOfWaiting = false;
+    told.clear();
+  }
+
+  private void changes(AgentReport before, AgentReport now) {
+    if (isExpectedToRun && now.server() instanceof ObservedServer.Down down) {
+      isExpectedToRun = false;
+      log.accept(
+          now.facts().shutdown().isPresent() || down.end().isPresent()
+              ? info("PostgreSQL on " + now.node() + " was shut down")
+              : warning(
+                  "PostgreSQL on "
+                      + now.node()
+                      + " has ended unexpectedly; its own log may say why"));
+    }
+    if (before.memory().enrolled() && !now.memory().enrolled()) {
+      log.accept(
+          warning(
+              "the data directory does not belong to the agent's state, so "
+                  + now.node()
+                  + " joins again as a new node"));
+    }
+    if (before.knowsOfAPrimary() && before.promised().isBefore(now.promised())) {
+      told.clear();
+      log.accept(
+          info("the managers have begun a change of primary (epoch " + now.promised() + ")"));
+    }
+    if (before.memory().rebuilt() < now.memory().rebuilt()) {
+      told.clear();
+      log.accept(info("the data of " + now.node() + " now match the primary's"));
+    }
+  }
+
+  private void once(LogLine line) {
+    if (told.add(line.text())) {
+      log.accept(line);
+    }
+  }
+
+  private static Optional<LogLine> doing(LocalEffect effect, AgentReport report) {
+    NodeId node = report.node();
+    return switch (effect) {
+      case LocalEffect.CreateDatabaseCluster _ ->
+          Optional.of(info(node + " creates the database cluster"));
+      case LocalEffect.StartDetached _ ->
+          Optional.of(info(node + " starts PostgreSQL as a standby"));
+      case LocalEffect.Stop _ when report.server() instanceof ObservedServer.Primary ->
+          Optional.of(
+              warning(node + " stops PostgreSQL at once, because it may no longer be primary"));
+      case LocalEffect.Stop _ when report.server() instanceof ObservedServer.Down ->
+          Optional.of(info(node + " ends the remaining processes of PostgreSQL"));
+      case LocalEffect.Stop _ -> Optional.of(info(node + " stops PostgreSQL"));
+      case LocalEffect.StopCleanly _ when report.memory().goal() instanceof Goal.StopPrimary ->
+          Optional.of(info(node + " shuts PostgreSQL down, as planned"));
+      case LocalEffect.StopCleanly _ ->
+          Optional.of(
+              warning(
+                  node
+                      + " shuts PostgreSQL down until the managers answer: it reaches neither them nor"
+                      + " enough standbys, so another node may be primary, and clients would read old rows"));
+      case LocalEffect.Checkpoint _ ->
+          Optional.of(info(node + " writes a checkpoint, so that it can stop quickly"));
+      case LocalEffect.Detach _ -> Optional.of(info(node + " stops receiving WAL"));
+      case LocalEffect.Attach attach ->
+          Optional.of(info(node + " follows the primary at " + attach.upstream().address()));
+      case LocalEffect.Promote promote ->
+          Optional.of(info(node + " promotes PostgreSQL to timeline " + promote.timeline()));
+      case LocalEffect.LoadRule load ->
+          Optional.of(
+              info(
+                  "%s sets synchronous_standby_names to '%s'"
+                      .formatted(node, load.rule().standbyNames())));
+      case LocalEffect.WriteMarker _ -> Optional.empty();
+      case LocalEffect.Rewind rewind ->
+          Optional.of(info(node + " rewinds its data to match " + rewind.source()));
+      case LocalEffect.Clone clone ->
+          Optional.of(info(node + " copies all data from " + clone.source()));
+    };
+  }
+
+  private Optional<LogLine> waiting(NodeControllerResult.Why why, AgentReport report) {
+    NodeId node = report.node();
+    return switch (why) {
+      // The managers know more about these, and tell it.
+      case AS_ORDERED, NO_DATA, MARKER_UNACKNOWLEDGED -> Optional.empty();
+      case NOT_ENROLLED -> Optional.of(info(node + " waits until the managers let it join"));
+      case UNUSABLE_DATA, DATA_MISSED ->
+          Optional.of(
+              warning(
+                  node
+                      + " cannot use its data directory"
+                      + (report.server() instanceof ObservedServer.Unusable(String reason)
+                          ? ": " + reason
+                          : "")));
+      case FOREIGN_DATA ->
+          Optional.of(
+              warning(
+                  node
+                      + " cannot create the database cluster, because its data directory holds other data"));
+
+      case NO_ANSWER ->
+          Optional.of(
+              report.facts().isStopping()
+                  ? info("PostgreSQL on " + node + " is still shutting down")
+                  : isExpectedToRun
+                      ? warning("PostgreSQL on " + node + " does not answer its agent")
+                      : info("PostgreSQL on " + node + " accepts no connections yet"));
+      case REPLAYING -> Optional.of(info(node + " replays its WAL before it can go on"));
+      case LEADER_UNPROVEN ->
+          Optional.of(warning(node + " cannot go on until a majority of the managers answers"));
+      case NO_LEASE ->
+          Optional.of(warning(node + " takes no writes until the managers give it a lease"));
+      case DIVERGED ->
+          Optional.of(warning(node + " cannot follow the primary, because its WAL has diverged"));
+      case BELOW_CHOICE ->
+          Optional.of(
+              warning(
+                  node + " is not promoted, because it holds less WAL than when it was chosen"));
+      case PROMOTION_FAILED ->
+          Optional.of(
+              warning(node + " cannot be promoted in this epoch, and waits for the managers"));
+      case NOT_PRIMARY_ANY_MORE ->
+          Optional.of(
+              warning(
+                  node + " no longer runs as primary, and waits until the managers choose one"));
+    };
+  }
+}

@@ -1,0 +1,213 @@
+package dev.primacy.core.events;
+
+import static dev.primacy.core.events.LogLine.info;
+import static dev.primacy.core.events.LogLine.warning;
+
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Node;
+import dev.primacy.core.cluster.RebuildReason;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.evidence.Loss;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.units.Amounts;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Says what differs between two states of a cluster. It does not describe commands, because only
+ * their proposer sees those, and every manager's log must tell the whole story. Several commands
+ * may lie between the two states.
+ */
+final class StateChanges {
+
+  private final ClusterState before;
+  private final ClusterState after;
+  private final Consumer<LogLine> log;
+
+  StateChanges(ClusterState before, ClusterState after, Consumer<LogLine> log) {
+    this.before = before;
+    this.after = after;
+    this.log = log;
+  }
+
+  /**
+   * Logs the differences. {@code gap} is the time without writes before the newest primary, if it
+   * is known.
+   */
+  void tell(Optional<Duration> gap) {
+    if (before.configuration().version() != after.configuration().version()) {
+      log.accept(
+          info("the configuration has changed to version " + after.configuration().version()));
+    }
+    if (!before.hasHadPrimary()) {
+      firstPrimary();
+    }
+    for (OperationRecord operation : after.history()) {
+      operation(
+          before.history().stream().filter(old -> old.id() == operation.id()).findFirst(),
+          operation,
+          gap.filter(
+              _ -> after.confirmed().filter(p -> p.epoch().equals(operation.epoch())).isPresent()));
+    }
+    after.nodes().byId().forEach(this::node);
+    before.nodes().ids().stream()
+        .filter(id -> after.nodes().find(id).isEmpty())
+        .forEach(id -> log.accept(info(id + " was removed from the cluster")));
+    Optional<LogLine> rule = rule(after);
+    if (!rule.equals(rule(before))) {
+      rule.ifPresent(log);
+    }
+    if (before.failoversLeft() <= 0 && after.failoversLeft() > 0) {
+      log.accept(info("automatic failovers happen without an added delay again"));
+    }
+  }
+
+  private void firstPrimary() {
+    if (!before.epoch().equals(after.epoch())) {
+      after.primary().ifPresent(node -> log.accept(info(node + " is chosen as the first primary")));
+    }
+    after
+        .confirmed()
+        .ifPresent(first ->
+            log.accept(
+                info("%s is now primary (epoch %s)".formatted(first.primary(), first.epoch()))));
+  }
+
+  private void operation(
+      Optional<OperationRecord> old, OperationRecord now, Optional<Duration> gap) {
+    if (old.isEmpty()) {
+      log.accept(begun(now));
+    }
+    if (old.flatMap(OperationRecord::choice).isEmpty()) {
+      now.choice().ifPresent(choice -> log.accept(chosen(choice.candidate(), now.losses())));
+    }
+    if (old.filter(o -> o.outcome() == now.outcome()).isEmpty()) {
+      String writes =
+          gap.map(time -> "; writes stopped for " + Amounts.millis(time.toMillis())).orElse("");
+      switch (now.outcome()) {
+        case CONFIRMED ->
+            now.choice()
+                .ifPresent(choice ->
+                    log.accept(
+                        new LogLine(
+                            now.planned().isEmpty(),
+                            "%s is now primary (epoch %s)%s"
+                                .formatted(choice.candidate(), now.epoch(), writes))));
+        case ABORTED ->
+            log.accept(
+                warning(
+                    "the switchover was given up, and %s stays primary%s; to see why: primacy explain %s"
+                        .formatted(now.cause().node(), writes, after.id())));
+        case UNDER_WAY, SUPERSEDED -> {}
+      }
+    }
+    for (Loss loss : now.losses()) {
+      if (old.filter(o -> o.losses().contains(loss)).isEmpty()) {
+        loss.bytes()
+            .ifPresent(bytes ->
+                log.accept(
+                    new LogLine(
+                        bytes > 0,
+                        "the failover of epoch %s has lost %s of the WAL of %s"
+                            .formatted(
+                                now.epoch(),
+                                bytes > 0 ? Amounts.bytes(bytes) : "none",
+                                loss.primary()))));
+      }
+    }
+  }
+
+  private static LogLine begun(OperationRecord operation) {
+    return operation
+        .planned()
+        .map(s ->
+            info(
+                "a switchover from %s to %s begins, requested by %s"
+                    .formatted(s.from(), s.to(), s.requestedBy())))
+        .or(() ->
+            operation
+                .forced()
+                .map(f ->
+                    warning(
+                        "a forced failover from %s to %s begins (epoch %s), requested by %s"
+                            .formatted(f.from(), f.to(), f.epoch(), f.requestedBy()))))
+        .orElseGet(() ->
+            warning(
+                "a failover begins (epoch %s), because %s"
+                    .formatted(operation.epoch(), VerdictText.of(operation.cause()))));
+  }
+
+  private static LogLine chosen(NodeId node, List<Loss> losses) {
+    return losses.isEmpty()
+        ? info(node + " is chosen as the next primary; it holds every acknowledged commit")
+        : warning(
+            "%s is chosen as the next primary; it may lack the last commits of %s"
+                .formatted(
+                    node, LogLine.listOf(losses.stream().map(Loss::primary).distinct().toList())));
+  }
+
+  private void node(NodeId id, Node now) {
+    Optional<Node> old = before.nodes().find(id);
+    if (old.isEmpty()) {
+      log.accept(info("%s has joined the cluster, at %s".formatted(id, now.settings().address())));
+    } else if (old.get().registrationIndex() != now.registrationIndex()) {
+      log.accept(
+          warning(
+              id
+                  + " has joined again as a new node, because its earlier state is gone or outdated"));
+    } else if (!old.get().settings().equals(now.settings())) {
+      log.accept(info("the address or the tags of " + id + " have changed"));
+    }
+    if (!old.flatMap(Node::rebuild).equals(now.rebuild())) {
+      now.rebuild().ifPresent(order -> log.accept(rebuild(id, order.reason())));
+    }
+    if (now.grant().isPresent() && old.flatMap(Node::grant).isEmpty()) {
+      after
+          .primary()
+          .ifPresent(primary -> log.accept(info(id + " becomes a standby of " + primary)));
+    }
+  }
+
+  private static LogLine rebuild(NodeId node, RebuildReason reason) {
+    String because = node + " gets its data from the primary, because ";
+    return switch (reason) {
+      case NO_DATA -> info(because + "it has none");
+      case ORDERED -> info(because + "an operator has requested it");
+      case DIVERGED, DIVERGED_BUT_NEEDED -> info(because + "its WAL has diverged");
+      case MISSED_RECOVERY -> warning(because + "it was missing when the managers were recovered");
+      case WAL_REMOVED -> warning(because + "WAL that it needs was removed");
+    };
+  }
+
+  /** Describes the oldest rule of the confirmed primary, which is the active one. */
+  private static Optional<LogLine> rule(ClusterState state) {
+    return state
+        .confirmed()
+        .map(primary -> {
+          DurabilityRule rule = primary.rules().getFirst().rule();
+          if (rule.isAsync()) {
+            boolean isNew =
+                primary.origin() == PrimaryEpoch.Origin.BOOTSTRAPPED
+                    && primary.rules().getFirst().number() == primary.decision();
+            return new LogLine(
+                state.policy().required() > 0 && !isNew,
+                "commits wait for no standby, so only the primary is sure to have them");
+          }
+          if (rule.lacksSyncStandbys()) {
+            return warning("writes wait, because there are too few synchronous standbys");
+          }
+          String some =
+              rule.required() < rule.syncStandbys().size() ? rule.required() + " of " : "";
+          return info(
+              "commits are now confirmed by "
+                  + some
+                  + LogLine.listOf(
+                      rule.syncStandbys().stream().map(SyncStandbyGrant::node).toList()));
+        });
+  }
+}

@@ -1,0 +1,55 @@
+package dev.primacy.core.events;
+
+import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.units.Amounts;
+import java.util.Optional;
+
+/** Says in words what is wrong with a primary. */
+public final class VerdictText {
+
+  private VerdictText() {}
+
+  public static String of(EpochCause cause) {
+    NodeId node = cause.node();
+    return switch (cause.verdict()) {
+      case HEALTHY -> node + " is healthy";
+      case CRASHED -> "PostgreSQL on " + node + ended(cause);
+      case AGENT_SILENT -> "the agent of " + silence(cause) + ", but its PostgreSQL answers";
+      case CUT_OFF -> "no manager reaches " + node + ", but a standby does";
+      case SUSPECTED, UNREACHABLE -> silence(cause);
+      case FROZEN -> silence(cause) + ", although its host is up";
+      case STORAGE_HUNG -> "commits hang on the disk of " + node;
+      case OVERLOADED -> "PostgreSQL on " + node + " is too slow for its agent, but answers others";
+      case STOPPING -> "PostgreSQL on " + node + " is shutting down";
+      case REPLACED_BY_ORDER -> "an operator wants to replace " + node;
+      case BECOMING_PRIMARY -> node + " is becoming primary";
+      case STATE_LOST -> node + " has lost its state, or was restored from an older copy";
+      case DUPLICATE -> "two agents claim to be " + node;
+      case PROMOTION_FAILED -> "the promotion of " + node + " has failed";
+      case NOT_FOLLOWED -> "no standby can connect to " + node;
+      case UNKNOWN -> "nothing is known of " + node;
+    };
+  }
+
+  private static String ended(EpochCause cause) {
+    if (cause.isCrash()) {
+      return " has crashed";
+    }
+    return find(cause, Observation.Seen.CLEAN_STOP_REPORTED).isPresent()
+        ? " was shut down"
+        : " is down";
+  }
+
+  private static String silence(EpochCause cause) {
+    return cause.node()
+        + find(cause, Observation.Seen.AGENT_SILENT)
+            .map(silent -> " has not answered for " + Amounts.millis(silent.millisAgo()))
+            .orElse(" does not answer");
+  }
+
+  private static Optional<Observation> find(EpochCause cause, Observation.Seen seen) {
+    return cause.evidence().stream().filter(one -> one.seen() == seen).findFirst();
+  }
+}

@@ -1,0 +1,90 @@
+package dev.primacy.core.events;
+
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.observation.NodeObservations;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.view.ClusterView;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Measures for how long writes stopped: from the old primary's last sign of life to the report of
+ * the new primary's first commit. The phases of an operation would say less, because they begin
+ * with the suspicion and cover only one epoch.
+ */
+final class WriteGapMeter {
+
+  private static final Duration LOST_CONTACT = Duration.ofSeconds(5);
+
+  /** A time in which a node's reports have arrived without a break. */
+  private record Contact(MonoTime since, MonoTime last) {}
+
+  private final SortedMap<NodeId, Contact> contacts = new TreeMap<>();
+  private Optional<MonoTime> servedAt = Optional.empty();
+  private Epoch serving = Epoch.NONE;
+  private Epoch committed = Epoch.NONE;
+  private MonoTime committedAt = new MonoTime(0);
+
+  /**
+   * Returns the gap if this view is the first with a new primary, and this manager has watched both
+   * of its ends.
+   */
+  Optional<Duration> next(ClusterView view) {
+    view.observationsByNode().values().forEach(node -> node.report().ifPresent(this::heard));
+    Optional<Duration> gap = Optional.empty();
+    Optional<PrimaryEpoch> confirmed = view.state().confirmed();
+    if (confirmed.isPresent() && !confirmed.get().epoch().equals(serving)) {
+      gap = until(confirmed.get(), view.now());
+      serving = confirmed.get().epoch();
+      servedAt = Optional.empty();
+    }
+    if (view.isPrimaryUp()) {
+      servedAt = lastSignOfLife(view);
+    }
+    return gap;
+  }
+
+  private void heard(NodeObservations.Heard heard) {
+    contacts.merge(
+        heard.report().node(),
+        new Contact(heard.at(), heard.at()),
+        (old, next) ->
+            next.last().since(old.last()).compareTo(LOST_CONTACT) < 0
+                ? new Contact(old.since(), next.last())
+                : next);
+    if (heard.report().server() instanceof ObservedServer.Primary primary
+        && committed.isBefore(primary.marker())) {
+      committed = primary.marker();
+      committedAt = heard.at();
+    }
+  }
+
+  private Optional<Duration> until(PrimaryEpoch next, MonoTime now) {
+    Contact contact = contacts.get(next.primary());
+    if (contact == null || now.since(contact.last()).compareTo(LOST_CONTACT) >= 0) {
+      return Optional.empty();
+    }
+    MonoTime end = committed.equals(next.epoch()) ? committedAt : now;
+    return servedAt
+        .filter(start -> !start.isBefore(contact.since()) && start.isBefore(end))
+        .map(end::since);
+  }
+
+  private static Optional<MonoTime> lastSignOfLife(ClusterView view) {
+    long hanging = view.runningPrimary().map(ObservedServer.Primary::commitWaitMillis).orElse(0L);
+    return view.judgement().evidence().stream()
+        .filter(one ->
+            one.seen() == Observation.Seen.RUNNING_REPORTED
+                || one.seen() == Observation.Seen.ANSWERED
+                || one.seen() == Observation.Seen.HEARD_BY_STANDBY)
+        .map(Observation::millisAgo)
+        .min(Long::compare)
+        .map(ago -> view.now().minusMillis(ago + hanging));
+  }
+}

@@ -1,0 +1,109 @@
+package dev.primacy.core.scenario;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.events.LogLine;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Reads the logs of played faults. With {@code -Dapprove=true}, the guide gets the new transcript.
+ */
+final class LogTranscriptTest {
+
+  private static final Path GUIDE = Path.of("../docs/guides/logs.md");
+  private static final String BEGIN = "LogTranscriptTest -->\n```text\n";
+
+  private final ScenarioCluster cluster =
+      new ScenarioCluster(List.of("pg1", "pg2", "pg3"), Policy.QUORUM);
+
+  @BeforeEach
+  void startCluster() {
+    assertThat(cluster.runUntil(_ -> cluster.isWell())).isTrue();
+    cluster.run(100);
+    assertThat(cluster.journal()).isNotEmpty().noneMatch(logged -> logged.line().isWarning());
+  }
+
+  @Test
+  void theGuideShowsTheLogOfAFailover() throws IOException {
+    cluster.node("pg1").server.reachable(false);
+    cluster.run(20_000);
+    cluster.node("pg1").comeBack();
+    cluster.run(20_000);
+    String played =
+        cluster.journal().stream()
+            .filter(logged -> logged.by().endsWith("2"))
+            .map(logged ->
+                String.format(
+                    Locale.ROOT,
+                    "03:00:%06.3f %-7s %s orders: %s\n",
+                    logged.at().nanos() / 1e9,
+                    logged.by().equals("m2") ? "manager" : "agent",
+                    logged.line().isWarning() ? "WARN" : "INFO",
+                    logged.line().text()))
+            .collect(Collectors.joining());
+    String guide = Files.readString(GUIDE);
+    int begin = guide.indexOf(BEGIN) + BEGIN.length();
+    int end = guide.indexOf("```", begin);
+    if (Boolean.getBoolean("approve")) {
+      Files.writeString(GUIDE, guide.substring(0, begin) + played + guide.substring(end));
+    } else {
+      assertThat(played).isEqualTo(guide.substring(begin, end));
+    }
+  }
+
+  @Test
+  void aSwitchoverIsNoWarning() {
+    cluster.switchTo("pg2");
+    cluster.run(10_000);
+    assertThat(cluster.journal())
+        .extracting(ScenarioCluster.Logged::line)
+        .noneMatch(LogLine::isWarning)
+        .anyMatch(line -> line.text().startsWith("pg2 is now primary (epoch 2); writes stopped"));
+  }
+
+  @Test
+  void theTimeInWhichOnlyTheAgentWasSilentIsNoPartOfTheGap() {
+    cluster.node("pg1").fallSilent();
+    cluster.run(30_000);
+    assertThat(warnings()).singleElement().asString().endsWith("but its PostgreSQL answers");
+    cluster.node("pg1").server.crash();
+    cluster.run(10_000);
+    assertThat(warnings())
+        .anyMatch(line -> line.matches(".*writes stopped for (\\d+ ms|\\d\\.\\d s)"));
+  }
+
+  @Test
+  void aLongOutageIsToldOnceAndCountedInFull() {
+    cluster.node("pg3").server.reachable(false);
+    cluster.node("pg1").server.reachable(false);
+    cluster.run(30_000);
+    assertThat(warnings()).filteredOn(line -> line.contains("no working primary")).hasSize(1);
+    cluster.node("pg3").comeBack();
+    cluster.run(10_000);
+    assertThat(warnings()).anyMatch(line -> line.matches(".*writes stopped for 3\\d\\.\\d s"));
+  }
+
+  @Test
+  void aManagerThatHeardNoAgentNamesNoGap() {
+    List.of("pg1", "pg2", "pg3").forEach(node -> cluster.node(node).server.reachable(false));
+    cluster.run(30_000);
+    List.of("pg2", "pg3").forEach(node -> cluster.node(node).comeBack());
+    cluster.run(10_000);
+    assertThat(warnings()).contains("pg2 is now primary (epoch 2)");
+  }
+
+  private List<String> warnings() {
+    return cluster.journal().stream()
+        .filter(logged -> logged.by().equals("m2") && logged.line().isWarning())
+        .map(logged -> logged.line().text())
+        .toList();
+  }
+}
