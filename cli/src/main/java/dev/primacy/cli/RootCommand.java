@@ -3,6 +3,7 @@ package dev.primacy.cli;
 import dev.primacy.cli.cluster.ClusterCommand;
 import dev.primacy.cli.cluster.FailoverCommand;
 import dev.primacy.cli.cluster.ReinitCommand;
+import dev.primacy.cli.cluster.ReloadCommand;
 import dev.primacy.cli.cluster.RemoveNodeCommand;
 import dev.primacy.cli.cluster.RestartCommand;
 import dev.primacy.cli.cluster.ResumeCommand;
@@ -66,6 +67,7 @@ final class RootCommand implements Runnable {
           TopologyCommand.class,
           SwitchoverCommand.class,
           FailoverCommand.class,
+          ReloadCommand.class,
           RestartCommand.class,
           ResumeCommand.class,
           ReinitCommand.class,

@@ -84,13 +84,16 @@ final class ClosedStandbyCheck {
 
   /** Returns empty if the server has just started, or is no standby. */
   Optional<ObservedServer> find(Postmaster running) throws IOException {
-    if (!running.status().equals(CLOSED) || !instance.directory().startsAsStandby()) {
+    if (!(running.status().equals(CLOSED) || running.isWarmStandby())
+        || !instance.directory().startsAsStandby()) {
       return Optional.empty();
     }
     Optional<Position> end = observations.closedEnd(running);
     if (end.isEmpty()) {
       String now = running.recoveryProgress();
-      if (incarnation != running.incarnation() || now.isEmpty() || !progress.equals(now)) {
+      if (running.isWarmStandby()) {
+        examination.postpone(Duration.ZERO); // it will not open by itself
+      } else if (incarnation != running.incarnation() || now.isEmpty() || !progress.equals(now)) {
         incarnation = running.incarnation();
         progress = now;
         examination.postpone(STALL_TIMEOUT);

@@ -186,7 +186,10 @@ public final class LocalFactsCollector implements AutoCloseable {
     if (!running.get().acceptsSessions()) {
       return closed
           .find(running.get())
-          .map(server -> ServerObservation.closed(server, ClosedStandbyCheck.EXPLANATION))
+          .map(server ->
+              running.get().isWarmStandby()
+                  ? new ServerObservation(server, true, Optional.empty())
+                  : ServerObservation.closed(server, ClosedStandbyCheck.EXPLANATION))
           .orElseGet(
               () -> new ServerObservation(new ObservedServer.Unresponsive(running.get().status())));
     }

@@ -3,6 +3,8 @@ package dev.primacy.agent.lifecycle;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.config.StandbyLimits;
+import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ReplayBlockReason;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -28,6 +30,8 @@ public final class ReplayUnblocker {
         select from pg_stat_activity left join pg_stat_wal_receiver r using (pid)
         where backend_type = 'walreceiver' and r.status is distinct from 'waiting')
       """;
+  private static final String IS_PAUSED =
+      "select pg_is_in_recovery() and pg_is_wal_replay_paused()";
   private static final String RESUME =
       "select pg_wal_replay_resume() where pg_is_in_recovery() and pg_is_wal_replay_paused()";
   // Finds the sessions that block replay. A snapshot blocks a cleanup, and a lock blocks another
@@ -71,6 +75,14 @@ public final class ReplayUnblocker {
     }
     next = Deadline.in(INTERVAL);
     SuperuserSession session = instance.session();
+    // That pause would never end, and commits with remote_apply would wait for it.
+    if (session.one(IS_PAUSED, row -> row.getBoolean(1))
+        && StandbyLimits.areTooLow(session, instance.config())) {
+      LOGGER.warn(
+          "PostgreSQL is restarted: it replays no WAL, because the primary has a higher max_connections or a similar limit");
+      EffectOutcome _ = new ServerStopper(instance).beginCleanly();
+      return;
+    }
     if (!session.one(GETS_NO_WAL, row -> row.getBoolean(1))) {
       return;
     }

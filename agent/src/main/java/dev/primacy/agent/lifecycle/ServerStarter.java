@@ -22,6 +22,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -47,6 +48,21 @@ public final class ServerStarter {
    * if it was a primary.
    */
   public EffectOutcome detached(Deadline deadline) throws SQLException, IOException {
+    return startDetached(false, deadline);
+  }
+
+  /**
+   * Like {@link #detached}, but lets a primary that was stopped cleanly lower {@code
+   * max_connections} and its relatives. PostgreSQL refuses that to a hot standby, and every primary
+   * begins as a standby. So this one starts with {@code hot_standby = off}, which means nothing
+   * after its promotion.
+   */
+  public EffectOutcome asCandidate(Deadline deadline) throws SQLException, IOException {
+    return startDetached(true, deadline);
+  }
+
+  private EffectOutcome startDetached(boolean mayLower, Deadline deadline)
+      throws SQLException, IOException {
     Optional<Postmaster> running = instance.postmaster();
     if (running.isPresent()) {
       return awaitReady(deadline) instanceof EffectOutcome.Failed failed
@@ -71,14 +87,15 @@ public final class ServerStarter {
     // its ancestry.
     directory.history().forgetPreparations();
     new WalEndAtFollow(directory).restore();
-    return launchWithLimits(deadline);
+    return launchWithLimits(mayLower && directory.cleanEnd().isPresent(), deadline);
   }
 
   /**
    * Starts the server again if a setting is too low for a standby of this primary. The
    * configuration files stay as they are, and the agent reports the difference.
    */
-  EffectOutcome launchWithLimits(Deadline deadline) throws SQLException, IOException {
+  private EffectOutcome launchWithLimits(boolean lowers, Deadline deadline)
+      throws SQLException, IOException {
     SortedMap<String, String> raised = new TreeMap<>();
     while (true) {
       EffectOutcome started = launch(raised, deadline);
@@ -87,8 +104,11 @@ public final class ServerStarter {
       }
       SortedMap<String, String> needed =
           StandbyLimits.needed(instance.config(), failed.reason(), deadline);
-      if (raised.keySet().containsAll(needed.keySet())) {
+      if (raised.entrySet().containsAll(needed.entrySet())) {
         return started;
+      }
+      if (lowers) {
+        return launch(new TreeMap<>(Map.of("hot_standby", "off")), deadline);
       }
       raised.putAll(needed);
     }
@@ -172,7 +192,10 @@ public final class ServerStarter {
   }
 
   private boolean isClosed() throws IOException {
-    return instance.postmaster().flatMap(observations::closedEnd).isPresent();
+    return instance
+        .postmaster()
+        .filter(p -> p.isWarmStandby() || observations.closedEnd(p).isPresent())
+        .isPresent();
   }
 
   // Reads the file instead of connecting, because each attempt would cost the starting server a

@@ -392,6 +392,13 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       throws IOException, SQLException {
     instance.setQueryTimeout(queryTimeoutFor(effect));
     try {
+      if (effect instanceof Attach && isWarmStandby()) {
+        return new ServerStopper(instance)
+            .run(deadline)
+            .then(() ->
+                EffectOutcome.failed(
+                    "another node has become primary, so PostgreSQL starts again as a hot standby"));
+      }
       refreshIncarnation();
       return carryOut(effect, deadline);
     } finally {
@@ -418,7 +425,9 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       case Promote step -> promote(step, deadline);
       case LoadRule step -> load(step, deadline);
       case WriteMarker step -> mark(step);
-      case Rewind step -> rebuilder.rewind(step, deadline);
+      case Rewind step ->
+          (isWarmStandby() ? new ServerStopper(instance).run(deadline) : EffectOutcome.DONE)
+              .then(() -> rebuilder.rewind(step, deadline));
       case Clone step -> rebuilder.clone(step, deadline);
     };
   }
@@ -428,10 +437,14 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    * its end.
    */
   private EffectOutcome start(Deadline deadline) throws IOException, SQLException {
-    EffectOutcome started = new ServerStarter(instance, observations).detached(deadline);
-    return instance.postmaster().filter(Postmaster::isStarting).isPresent()
+    EffectOutcome started = new ServerStarter(instance, observations).asCandidate(deadline);
+    return instance.postmaster().filter(p -> p.isStarting() || p.isWarmStandby()).isPresent()
         ? EffectOutcome.DONE
         : started;
+  }
+
+  private boolean isWarmStandby() throws IOException {
+    return instance.postmaster().filter(Postmaster::isWarmStandby).isPresent();
   }
 
   private void refreshIncarnation() throws IOException {

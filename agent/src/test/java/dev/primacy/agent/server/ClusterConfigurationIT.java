@@ -15,8 +15,10 @@ import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Timeline;
 import java.io.IOException;
 import java.util.List;
@@ -65,6 +67,8 @@ class ClusterConfigurationIT {
             Map.entry("session_preload_libraries=nosuch", "not installed"),
             Map.entry(
                 "shared_preload_libraries=auto_explain;auto_explain.log_analyze=7", "Boolean"),
+            Map.entry(
+                "hba=host all all all ldap ldapbindpasswd=secret", "'host all all all ldap ...'"),
             Map.entry("ssl=on", "server.crt"),
             Map.entry(
                 "hba=host all all 10.0.0.0/99 md5",
@@ -181,6 +185,44 @@ class ClusterConfigurationIT {
     old.does(new StartDetached());
     TestCluster.attach(old, next, 6);
     TestCluster.await().until(() -> old.sql("select sum(i) from public.t").equals("3"));
+  }
+
+  @Test
+  void aPrimaryLowersALimitInPlaceAndAStandbyWithTooLittleIsRestarted() throws Exception {
+    TestServer primary = cluster.primary("a");
+    TestServer standby = cluster.standby("b", primary, 20);
+    offer(primary, 0, 1, version(2, "max_wal_senders=8;max_prepared_transactions=3"));
+    primary.stopCleanly();
+    standby.does(new LocalEffect.Detach());
+    primary.does(new StartDetached());
+    primary.restartAgent(
+        primary.config.in(version(2, "max_wal_senders=8;max_prepared_transactions=3")));
+    TestCluster.await().until(() -> primary.facts().server() instanceof ObservedServer.Standby);
+    primary.does(
+        new LocalEffect.Promote(Timeline.of(new Epoch(2), 21), 21, DurabilityRule.NONE_REQUIRED));
+    assertThat(primary.sql("show max_wal_senders")).isEqualTo("8");
+    assertThat(primary.details().getFindingsList()).isEmpty();
+
+    TestCluster.attach(standby, primary, 22);
+    TestCluster.await()
+        .until(
+            () -> standby.facts().server() instanceof ObservedServer.Down down && !down.attached());
+    offer(standby, 0, 1, version(2, "max_wal_senders=8"));
+    standby.does(new StartDetached());
+    assertThat(standby.sql("show max_prepared_transactions")).isEqualTo("3");
+    assertThat(standby.sql("show max_wal_senders")).isEqualTo("8");
+  }
+
+  @Test
+  void aPrimaryThatWantedToLowerALimitStillBecomesAHotStandby() throws Exception {
+    TestServer server = cluster.primary("a");
+    offer(server, 0, 1, version(2, "max_wal_senders=8"));
+    server.stopCleanly();
+    server.does(new StartDetached());
+    server.refuses(
+        new LocalEffect.Attach(new ObservedServer.Upstream("127.0.0.1:1", "a"), 20, Lineage.FIRST));
+    server.does(new StartDetached());
+    assertThat(server.sql("show max_wal_senders")).isEqualTo("10");
   }
 
   private static void offer(

@@ -2,13 +2,16 @@ package dev.primacy.cli.cluster;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.RestartServerRequest;
+import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.cli.command.Poller;
+import dev.primacy.cli.output.OperationProblemText;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -16,25 +19,35 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
  * Restarts PostgreSQL on one node after the other, and waits until each takes part again.
  *
  * @param seconds how long each step may take
+ * @param inPlace whether a primary stays primary
  */
-record NodeRestart(ManagerClient managers, String cluster, int seconds) {
+record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean inPlace) {
 
   /** A request is lost if the leader or the agent ends at that moment. */
   private static final Duration REPEAT = Duration.ofSeconds(2);
 
-  /** Restarts a node. A primary becomes a standby by that: the switchover restarts its server. */
+  /**
+   * Restarts a node. Unless that is done in place, a switchover restarts a primary and makes it a
+   * standby.
+   */
   void of(String name) {
     NodeStatus before =
         await(
             name,
             "the cluster is not steady",
             status -> isSteady(status) ? node(status, name) : Optional.empty());
+    if (before.getRole() == Role.ROLE_PRIMARY && inPlace) {
+      restartPrimary(before);
+      return;
+    }
     if (before.getRole() == Role.ROLE_PRIMARY) {
       moveAway(name);
     }
@@ -47,7 +60,7 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds) {
               Optional<NodeStatus> now = node(status, name);
               boolean isDue = System.nanoTime() - nextRequest.get() >= 0;
               if (isDue && isSame(before, now) && before.getRole() != Role.ROLE_PRIMARY) {
-                requestRestart(before);
+                var _ = requestRestart(before);
                 nextRequest.addAndGet(REPEAT.toNanos());
               }
               return now.filter(n -> !isSame(before, now) && isBack(before, n));
@@ -64,18 +77,88 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds) {
 
   /** The next node must not be restarted before commits can count on this one again. */
   private static boolean isBack(NodeStatus before, NodeStatus now) {
-    return now.getState().equals("streaming") && (now.getSyncStandby() || !before.getSyncStandby());
+    boolean promoted = now.getRole() == Role.ROLE_PRIMARY && before.getRole() != Role.ROLE_PRIMARY;
+    return promoted
+        || (now.getState().equals("streaming")
+            && (now.getSyncStandby() || !before.getSyncStandby()));
   }
 
-  private void requestRestart(NodeStatus standby) {
+  private void restartPrimary(NodeStatus before) {
+    String name = before.getName();
+    List<NodeStatus> standbys =
+        await(name, "no manager answers", Optional::of).getNodesList().stream()
+            .filter(n -> n.getState().equals("streaming"))
+            .toList();
+    long operation = beginRestart(before);
+    if (operation != 0) {
+      OperationRecord ended = new RequestedOperation(managers, cluster, operation).outcome(seconds);
+      if (ended.getOutcome() == Outcome.OUTCOME_ABORTED) {
+        throw new CommandFailure(
+            Exit.FAILED,
+            "%s was not restarted, and still takes writes: %s"
+                .formatted(name, OperationProblemText.of(ended)));
+      }
+    }
+    NodeStatus after =
+        await(
+            name,
+            "the cluster is not steady again",
+            status ->
+                node(status, name)
+                    .filter(_ ->
+                        isSteady(status)
+                            && standbys.stream()
+                                .allMatch(s ->
+                                    node(status, s.getName())
+                                        .filter(now -> isBack(s, now))
+                                        .isPresent())));
+    if (after.getRole() != Role.ROLE_PRIMARY) {
+      throw new CommandFailure(
+          Exit.FAILED,
+          "%s did not come back in time, so another node is primary and takes writes; to see why: primacy status"
+              .formatted(name));
+    }
+  }
+
+  /**
+   * Returns the number of the operation; 0 if the server has ended, but no answer has named one.
+   */
+  private long beginRestart(NodeStatus primary) {
+    AtomicReference<String> obstacle =
+        new AtomicReference<>("its agent or the managers do not answer");
+    return new Poller(Duration.ofSeconds(seconds), REPEAT)
+        .until(() -> {
+          RestartServerResponse answer =
+              requestRestart(primary).orElse(RestartServerResponse.getDefaultInstance());
+          answer.getObstaclesList().stream().findFirst().ifPresent(obstacle::set);
+          return Optional.of(answer.getOperation())
+              .filter(operation ->
+                  operation != 0
+                      || !isSame(primary, status().flatMap(now -> node(now, primary.getName()))));
+        })
+        .orElseThrow(() ->
+            new CommandFailure(
+                Exit.FAILED,
+                "%s was not restarted within %d s: %s; see primacy status"
+                    .formatted(primary.getName(), seconds, obstacle.get())));
+  }
+
+  private Optional<RestartServerResponse> requestRestart(NodeStatus node) {
     RestartServerRequest request =
         RestartServerRequest.newBuilder()
             .setCluster(cluster)
-            .setNode(standby.getName())
-            .setIncarnation(standby.getIncarnation())
+            .setNode(node.getName())
+            .setIncarnation(node.getIncarnation())
+            .setInPlace(inPlace)
+            .setRequestedBy(System.getProperty("user.name", "unknown"))
             .build();
     // It may be repeated, because it names the start of the server that has to end.
-    var _ = answered(() -> managers.query(o -> o.restartServer(request)));
+    return answered(() -> managers.query(o -> o.restartServer(request)));
+  }
+
+  private Optional<ClusterStatus> status() {
+    StatusRequest request = StatusRequest.newBuilder().setCluster(cluster).build();
+    return answered(() -> managers.leader(o -> o.status(request)).getClusters(0));
   }
 
   private void moveAway(String primary) {
@@ -99,13 +182,10 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds) {
     }
   }
 
-  /** Reads the status until {@code wanted} finds the node in it. */
-  private NodeStatus await(String name, String otherwise, Search wanted) {
-    StatusRequest request = StatusRequest.newBuilder().setCluster(cluster).build();
+  /** Reads the status until {@code wanted} finds something in it. */
+  private <T> T await(String name, String otherwise, Function<ClusterStatus, Optional<T>> wanted) {
     return new Poller(Duration.ofSeconds(seconds))
-        .until(() ->
-            answered(() -> managers.leader(o -> o.status(request)))
-                .flatMap(status -> wanted.in(status.getClusters(0))))
+        .until(() -> status().flatMap(wanted))
         .orElseThrow(() ->
             new CommandFailure(
                 Exit.STILL_RUNNING,
@@ -123,12 +203,6 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds) {
       }
       throw e;
     }
-  }
-
-  /** Finds a node in a status, if it is in the wanted state. */
-  @FunctionalInterface
-  private interface Search {
-    Optional<NodeStatus> in(ClusterStatus status);
   }
 
   private static Optional<NodeStatus> node(ClusterStatus status, String name) {

@@ -1,18 +1,30 @@
 package dev.primacy.cli.cluster;
 
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_PREVENTS_START;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_RAISED_TO_START;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREADABLE_SETTING;
+
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Role;
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
+import dev.primacy.cli.output.ServerFindingText;
+import dev.primacy.cli.terminal.Amounts;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
+import dev.primacy.postgres.config.StandbyLimits;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -22,7 +34,8 @@ import picocli.CommandLine.Option;
     name = "restart",
     description = {
       "Restarts PostgreSQL, so that it uses changed settings.",
-      "Standbys come first, one at a time. The primary is restarted by a switchover."
+      "Standbys come first, one at a time. The primary is restarted by a switchover.",
+      "It is restarted in place if it is the only node, or to lower max_connections."
     })
 public final class RestartCommand extends RemoteCommand {
 
@@ -33,6 +46,11 @@ public final class RestartCommand extends RemoteCommand {
 
   @Option(names = "--rolling", description = "Restart all nodes, one after the other.")
   private boolean rolling;
+
+  @Option(
+      names = "--in-place",
+      description = "Keep the primary on its node. Writes stop while it restarts.")
+  private boolean inPlace;
 
   @Option(names = "--yes", description = "Do not ask for confirmation.")
   private boolean yes;
@@ -62,20 +80,90 @@ public final class RestartCommand extends RemoteCommand {
     StatusRequest request = StatusRequest.newBuilder().setCluster(name).build();
     ClusterStatus status = managers.leader(o -> o.status(request)).getClusters(0);
     List<NodeStatus> nodes = inOrder(status);
-    boolean moves = nodes.getLast().getRole() == Role.ROLE_PRIMARY;
+    nodes.forEach(next -> requireStartable(status, next));
+    NodeStatus last = nodes.getLast();
+    boolean withPrimary = last.getRole() == Role.ROLE_PRIMARY;
+    boolean lowers =
+        rolling
+            && withPrimary
+            && last.getDetails().getFindingsList().stream()
+                .anyMatch(RestartCommand::mayLowerALimit);
+    boolean stays = inPlace || lowers || status.getNodesCount() == 1;
+    List<String> steps = new ArrayList<>(nodes.stream().map(NodeStatus::getName).toList());
+    if (lowers && nodes.size() > 1) {
+      context.say(
+          "standbys raise limits such as max_connections before their primary, and lower them after it; so they are restarted twice");
+      steps.addAll(List.copyOf(steps.subList(0, nodes.size() - 1)));
+    }
+    String primary =
+        stays
+            ? ", and stop writes while the primary " + last.getName() + " restarts"
+            : ", and move the primary to another node";
     ConfirmationPrompt.ask(
         context,
         yes,
         "Restart PostgreSQL on %s%s?"
-            .formatted(
-                String.join(", then ", nodes.stream().map(NodeStatus::getName).toList()),
-                moves ? ", and move the primary to another node" : ""));
-    NodeRestart restart = new NodeRestart(managers, name, wait);
-    for (NodeStatus next : nodes) {
-      context.say("restarting PostgreSQL on " + next.getName());
-      restart.of(next.getName());
-      context.out().println(next.getName() + ": restarted");
+            .formatted(String.join(", then ", steps), withPrimary ? primary : ""));
+    restart(new NodeRestart(managers, name, wait, stays), steps);
+    ClusterStatus after = managers.leader(o -> o.status(request)).getClusters(0);
+    after
+        .getNodesList()
+        .forEach(n ->
+            findings(
+                    after,
+                    n,
+                    Set.of(
+                        SERVER_FINDING_KIND_RESTART_PENDING, SERVER_FINDING_KIND_RAISED_TO_START))
+                .forEach(context::say));
+  }
+
+  private void restart(NodeRestart restart, List<String> steps) {
+    long begun = System.nanoTime();
+    for (int done = 0; done < steps.size(); done++) {
+      long millis = Duration.ofNanos(System.nanoTime() - begun).toMillis();
+      String left =
+          done == 0
+              ? ""
+              : ", about " + Amounts.millis(millis * (steps.size() - done) / done) + " left";
+      String progress =
+          steps.size() == 1 ? "" : " (%d of %d%s)".formatted(done + 1, steps.size(), left);
+      context.say("restarting PostgreSQL on " + steps.get(done) + progress);
+      restart.of(steps.get(done));
+      context.out().println(steps.get(done) + ": restarted");
     }
+  }
+
+  /** A switchover cannot lower such a limit, because the next primary has been a standby. */
+  private static boolean mayLowerALimit(ServerFinding finding) {
+    return finding.getKind() == SERVER_FINDING_KIND_RAISED_TO_START
+        || (finding.getKind() == SERVER_FINDING_KIND_RESTART_PENDING
+            && StandbyLimits.NAMES.contains(finding.getName())
+            && (!finding.getOther().matches("\\d{1,18}")
+                || Long.parseLong(finding.getOther()) < Long.parseLong(finding.getValue())));
+  }
+
+  private static void requireStartable(ClusterStatus status, NodeStatus node) {
+    List<String> obstacles =
+        findings(
+            status,
+            node,
+            Set.of(SERVER_FINDING_KIND_PREVENTS_START, SERVER_FINDING_KIND_UNREADABLE_SETTING));
+    if (!obstacles.isEmpty()) {
+      throw new CommandFailure(
+          Exit.FAILED,
+          "nothing was restarted, because PostgreSQL would not start again on "
+              + obstacles.getFirst());
+    }
+  }
+
+  private static List<String> findings(
+      ClusterStatus status, NodeStatus node, Set<ServerFindingKind> kinds) {
+    return ServerFindingText.of(
+        status,
+        node,
+        node.getDetails().getFindingsList().stream()
+            .filter(f -> kinds.contains(f.getKind()))
+            .toList());
   }
 
   /** Returns the nodes to restart, the primary last. */

@@ -70,6 +70,8 @@ abstract class ChangeCommand extends FormattedCommand {
       request.setIfVersion(checked.getVersion());
     }
     ChangeConfigurationResponse made = send(managers, request.build());
+    List<String> late = new AppliedVersion(managers, made.getCluster(), made.getVersion()).await();
+    late.forEach(context::say);
     report(made, asks ? List.of() : description(made));
   }
 

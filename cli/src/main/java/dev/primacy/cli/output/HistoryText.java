@@ -74,8 +74,12 @@ public final class HistoryText {
 
   private static String why(OperationRecord operation, TerminalCapabilities style) {
     if (operation.hasPlanned()) {
-      return "switchover to %s by %s"
-          .formatted(operation.getPlanned().getTo(), operation.getPlanned().getRequestedBy());
+      boolean isRestart = operation.getPlanned().getTo().equals(operation.getPlanned().getFrom());
+      return "%s %s by %s"
+          .formatted(
+              isRestart ? "restart of" : "switchover to",
+              operation.getPlanned().getTo(),
+              operation.getPlanned().getRequestedBy());
     }
     if (operation.hasForced()) {
       return "failover to %s by %s"

@@ -28,7 +28,9 @@ public final class OperationProblemText {
       case OPERATION_PROBLEM_KIND_TARGET_NOT_RUNNING ->
           "the agent of %s reported no running standby".formatted(target);
       case OPERATION_PROBLEM_KIND_TARGET_NOT_STREAMING ->
-          "%s did not stream from %s".formatted(target, primary);
+          target.equals(primary)
+              ? "too few synchronous standbys were ready"
+              : "%s did not stream from %s".formatted(target, primary);
       case OPERATION_PROBLEM_KIND_TARGET_NOT_REACHED ->
           "other nodes could not connect to PostgreSQL on %s: check firewall and address"
               .formatted(target);

@@ -16,6 +16,14 @@ final class RestartCommandTest extends CommandFixture {
   }
 
   @Test
+  void restartsThePrimaryInPlaceWithoutASwitchover() {
+    assertThat(run("restart", "--rolling", "--in-place", "--yes")).as(err()).isZero();
+    assertThat(manager.restarted()).containsExactly("n1", "n3", "n2");
+    assertThat(manager.acceptedRequests()).isZero();
+    assertThat(err()).contains("on n3 (2 of 3, about ");
+  }
+
+  @Test
   void restartsOneStandbyAlone() {
     assertThat(run("restart", "--node", "n3", "--yes")).isZero();
     assertThat(manager.restarted()).containsExactly("n3");

@@ -206,6 +206,11 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
    */
   public static int required(ClusterState state, boolean planned, int followers) {
     Policy policy = state.policy();
+    if (state.isRestarting()) {
+      // A primary that had too few standbys before its restart has no more afterwards.
+      return Math.min(
+          policy.required(), state.primaryEpochs().getLast().newestRule().rule().required());
+    }
     int standbys = state.nodes().size() - 1;
     boolean mayDegrade = !planned && policy.fallbackAfter(standbys).isPresent();
     return mayDegrade ? Math.min(policy.required(), followers) : policy.required();

@@ -307,6 +307,13 @@ public record ClusterState(
     return !configuration.changedTo(c.policy(), c.postgres()).equals(configuration);
   }
 
+  /** Whether an operator's restart of the primary is under way. */
+  public boolean isRestarting() {
+    return !history.isEmpty()
+        && history.getLast().outcome() == OperationRecord.Outcome.UNDER_WAY
+        && history.getLast().planned().filter(Switchover::isRestart).isPresent();
+  }
+
   private boolean hasLivePrimary() {
     return operation instanceof Steady
         || operation instanceof PreparingSwitchover
@@ -314,7 +321,8 @@ public record ClusterState(
   }
 
   private boolean isValidSwitchover(Switchover request) {
-    return primary().filter(request.from()::equals).isPresent() && isStandby(request.to());
+    return primary().filter(request.from()::equals).isPresent()
+        && (request.isRestart() || isStandby(request.to()));
   }
 
   private boolean isForceable(ForcedFailover request) {

@@ -190,7 +190,9 @@ public final class Failover {
             .filter(
                 r -> r.facts().trouble().isEmpty() || !(r.server() instanceof ObservedServer.Down))
             .isPresent()
-        && !view.operationLasts(view.times().stuck());
+        // A start with much shared memory takes long, and the operator wants no other primary.
+        && !view.operationLasts(
+            view.state().isRestarting() ? view.times().patience() : view.times().stuck());
   }
 
   private static boolean mayBecomeCandidate(

@@ -115,7 +115,7 @@ public final class SwitchoverSteps {
     if (end.isEmpty()) {
       return beginEpochPreferring(to, Kind.PRIMARY_NOT_STOPPED_CLEANLY, heldUpBy);
     }
-    if (hasFlushed(view, to, end.get())) {
+    if (switchover.request().isRestart() || hasFlushed(view, to, end.get())) {
       return heldUpBy.isEmpty()
           ? new Commit(new ReplicatedCommand.BeginSwitchoverEpoch(to, Optional.empty()))
           : beginEpochPreferring(to, Kind.PRIMARY_STOPPED_SLOWLY, heldUpBy);

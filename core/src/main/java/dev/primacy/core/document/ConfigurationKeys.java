@@ -78,6 +78,7 @@ public final class ConfigurationKeys {
     types.put(INITDB + "icu_locale", ValueType.name("en-US"));
     types.put(INITDB + "builtin_locale", ValueType.name("C.UTF-8"));
     types.put(INITDB + "text_search_config", ValueType.name("english"));
+    types.put(INITDB + "wal_segsize", ValueType.WAL_SEGMENT);
     types.put(INITDB + "data_checksums", ValueType.SWITCH);
     return types;
   }

@@ -21,6 +21,16 @@ record ValueType(String expected, Function<String, Optional<String>> normalizer)
           "a size such as " + Units.SIZE_EXAMPLES,
           text -> Units.parseSize(text).map(Units::formatSize));
 
+  /** As for {@code initdb}, a number without a unit means megabytes. */
+  static final ValueType WAL_SEGMENT =
+      new ValueType(
+          "a power of two from 1MB to 1GB",
+          text ->
+              Units.parseSize(text.matches("[0-9]+") ? text + "MB" : text)
+                  .filter(
+                      bytes -> Long.bitCount(bytes) == 1 && bytes >= 1 << 20 && bytes <= 1 << 30)
+                  .map(Units::formatSize));
+
   static final ValueType SWITCH =
       new ValueType(
           "true or false",

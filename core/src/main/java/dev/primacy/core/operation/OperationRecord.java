@@ -1,5 +1,6 @@
 package dev.primacy.core.operation;
 
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Loss;
 import dev.primacy.core.evidence.PrimaryChoice;
@@ -114,12 +115,17 @@ public record OperationRecord(
     return with(choice, outcome, 0, phaseTimes, found);
   }
 
-  /** A switchover succeeded if its target is confirmed, and was aborted if the old primary is. */
+  /**
+   * A switchover succeeded if its target is confirmed, and was aborted if the old primary is. A
+   * restart was aborted if the primary never stopped.
+   */
   public OperationRecord confirmed(long at, List<PhaseTime> all) {
-    boolean moved =
+    boolean succeeded =
         planned.isEmpty()
+            || (planned.get().isRestart()
+                && choice.filter(c -> c.origin() == PrimaryEpoch.Origin.PROMOTED).isPresent())
             || choice.filter(c -> c.candidate().equals(planned.get().from())).isEmpty();
-    return with(choice, moved ? Outcome.CONFIRMED : Outcome.ABORTED, at, all, problem);
+    return with(choice, succeeded ? Outcome.CONFIRMED : Outcome.ABORTED, at, all, problem);
   }
 
   public OperationRecord aborted(long at, OperationProblem found) {

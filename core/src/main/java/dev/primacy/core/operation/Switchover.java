@@ -3,7 +3,8 @@ package dev.primacy.core.operation;
 import dev.primacy.core.id.NodeId;
 
 /**
- * An operator's request to move the primary to another node while nothing is wrong with it.
+ * An operator's request to move the primary to another node, or to restart it, while nothing is
+ * wrong with it.
  *
  * @param from the primary at the time of the request
  * @param requestedBy the name of the operator, for the audit record
@@ -13,10 +14,12 @@ public record Switchover(NodeId from, NodeId to, String requestedBy) {
   /** How {@code requestedBy} begins if the primary's own agent asks. The node's name follows. */
   public static final String BY_SHUTDOWN = "the shutdown of ";
 
-  public Switchover {
-    if (from.equals(to)) {
-      throw new IllegalArgumentException("from " + from + " to itself");
-    }
+  /**
+   * Whether the primary is only restarted. It is stopped and then preferred in the choice, so a
+   * standby takes over if it does not come back.
+   */
+  public boolean isRestart() {
+    return from.equals(to);
   }
 
   /** Whether the primary's host shuts down. Then its transactions end anyway. */

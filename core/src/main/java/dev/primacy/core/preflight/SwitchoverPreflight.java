@@ -2,8 +2,10 @@ package dev.primacy.core.preflight;
 
 import static java.util.stream.Collectors.joining;
 
+import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.ClusterTopology.Phase;
 import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
@@ -86,9 +88,11 @@ public final class SwitchoverPreflight {
         primary.isPresent() && view.is(Verdict.HEALTHY),
         "the primary is " + view.judgement().verdict(),
         OperationProblem.primaryIs(view.judgement().verdict()));
-    boolean known =
-        view.state().nodes().find(target).isPresent()
-            && view.state().primary().filter(target::equals).isEmpty();
+    if (view.state().primary().filter(target::equals).isPresent()) {
+      primary.ifPresent(running -> checkRestart(view.state().primaryEpochs().getLast(), running));
+      return;
+    }
+    boolean known = view.state().nodes().find(target).isPresent();
     addFinding(
         Check.TARGET_KNOWN,
         known,
@@ -100,13 +104,7 @@ public final class SwitchoverPreflight {
   }
 
   private void checkTarget(PrimaryEpoch primaryEpoch, ObservedServer.Primary primary) {
-    PromotionPriority promotion =
-        view.state().nodes().find(target).map(n -> n.settings().promotion()).orElseThrow();
-    addFinding(
-        Check.TARGET_MAY_BE_PRIMARY,
-        promotion != PromotionPriority.MUST_NOT,
-        target + " has promotion priority " + promotion,
-        OperationProblem.of(Kind.TARGET_MUST_NOT_BE_PRIMARY));
+    checkPromotion();
     Optional<SyncStandbyGrant> grant = view.state().nodes().grantOf(target);
     Optional<ObservedServer.Walsender> walsender =
         grant.flatMap(a -> primary.walsender(a.applicationName()));
@@ -151,6 +149,47 @@ public final class SwitchoverPreflight {
             : "%s cannot connect to its PostgreSQL: if it runs, check firewall and address"
                 .formatted(cutOff.stream().map(NodeId::name).collect(joining(", "))),
         OperationProblem.of(Kind.TARGET_NOT_REACHED));
+    checkRule(primaryEpoch);
+  }
+
+  private void checkPromotion() {
+    PromotionPriority promotion =
+        view.state().nodes().find(target).map(n -> n.settings().promotion()).orElseThrow();
+    addFinding(
+        Check.TARGET_MAY_BE_PRIMARY,
+        promotion != PromotionPriority.MUST_NOT,
+        target + " has promotion priority " + promotion,
+        OperationProblem.of(Kind.TARGET_MUST_NOT_BE_PRIMARY));
+  }
+
+  /**
+   * After its restart, the primary needs standbys that acknowledge its first commit, and their
+   * agents to attach them.
+   */
+  private void checkRestart(PrimaryEpoch primaryEpoch, ObservedServer.Primary primary) {
+    checkPromotion();
+    DurabilityRule rule = primaryEpoch.newestRule().rule();
+    long ready =
+        rule.syncStandbys().stream()
+            .filter(standby ->
+                view.runningStandby(standby.node()).isPresent()
+                    && PrimaryChoiceResult.mayAcknowledge(view, standby.node()))
+            .flatMap(standby -> primary.walsender(standby.applicationName()).stream())
+            .filter(w ->
+                w.streaming()
+                    && primary.flushed().bytesSince(w.replayed()) <= view.times().caughtUpBytes())
+            .count();
+    addFinding(
+        Check.TARGET_STREAMS,
+        ready >= rule.required(),
+        "%d synchronous standbys run and have caught up, and commits need %d"
+            .formatted(ready, rule.required()),
+        OperationProblem.of(Kind.TARGET_NOT_STREAMING));
+    checkRule(primaryEpoch);
+  }
+
+  private void checkRule(PrimaryEpoch primaryEpoch) {
+    LoggedDurabilityRule rule = primaryEpoch.newestRule();
     boolean settled =
         primaryEpoch.rules().size() == 1 && rule.stage() == LoggedDurabilityRule.Stage.ACTIVE;
     addFinding(

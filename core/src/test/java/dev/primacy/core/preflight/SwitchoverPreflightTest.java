@@ -49,8 +49,15 @@ final class SwitchoverPreflightTest {
   }
 
   @Test
-  void neitherThePrimaryNorAnUnknownNodeIsATarget() {
-    assertThat(missing("a")).containsExactly(Check.TARGET_KNOWN);
+  void aRestartOfThePrimaryNeedsEnoughStandbys() {
+    cluster.sees("b", new ObservedServer.Down(false));
+    assertThat(missing("a")).isEmpty();
+    cluster.sees("c", new ObservedServer.Down(false));
+    assertThat(missing("a")).containsExactly(Check.TARGET_STREAMS);
+  }
+
+  @Test
+  void anUnknownNodeIsNoTarget() {
     assertThat(missing("x")).containsExactly(Check.TARGET_KNOWN);
   }
 

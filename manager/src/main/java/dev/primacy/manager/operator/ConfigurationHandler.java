@@ -74,6 +74,11 @@ final class ConfigurationHandler {
       return answer.setSummary("nothing to change").build();
     }
     requireWritesToContinue(view, next.policy());
+    ChecksByNodes checks = ChecksByNodes.of(view, next, agents);
+    if (!checks.problems().isEmpty()) {
+      throw refusal(Refusal.Reason.BAD_MESSAGE, checks.problems());
+    }
+    answer.addAllNotes(checks.notes());
     var diff = new ConfigurationDiff(current, next);
     answer
         .setChanged(true)

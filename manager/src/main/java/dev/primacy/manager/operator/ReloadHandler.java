@@ -20,6 +20,7 @@ record ReloadHandler(ReplicatedClusters clusters, AgentStreams agents) {
             ? state.nodes().ids()
             : List.of(ReplicatedClusters.node(state, request.getNode()));
     List<NodeId> asked = nodes.stream().filter(agents.connected(state.id())::contains).toList();
+
     List<Optional<NodeReload>> answers = agents.configurations().reload(state.id(), asked);
     ReloadResponse.Builder response = ReloadResponse.newBuilder();
     for (NodeId node : nodes) {

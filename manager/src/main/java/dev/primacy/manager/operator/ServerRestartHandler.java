@@ -4,30 +4,60 @@ import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.RestartServerRequest;
 import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.preflight.SwitchoverPreflight;
+import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.agents.AgentStreams;
 import dev.primacy.manager.control.ReplicatedClusters;
 
 /**
- * Handles requests to restart the server of a standby. Nothing is written to the log, because the
- * node's goal stays the same: its agent starts the server again.
+ * Handles requests to restart a server. For a standby, nothing is written to the log, because its
+ * goal stays the same: its agent starts the server again. A primary makes a switchover to itself.
  */
 record ServerRestartHandler(ReplicatedClusters clusters, AgentStreams agents) {
 
   RestartServerResponse handle(RestartServerRequest request) {
-    ClusterState state = clusters.view(request.getCluster()).state();
+    ClusterView view = clusters.view(request.getCluster());
+    ClusterState state = view.state();
     NodeId node = ReplicatedClusters.node(state, request.getNode());
     if (!(state.operation() instanceof Operation.Steady)) {
-      throw notReady("a failover or switchover is in progress; repeat the command when it is over");
+      return RestartServerResponse.newBuilder()
+          .addObstacles("a failover or switchover is in progress")
+          .build();
     }
     if (state.primary().filter(node::equals).isPresent()) {
-      throw notReady(
-          "%s is the primary, and only standbys are restarted in place; nothing was done"
-              .formatted(node));
+      return restartPrimary(view, node, request);
     }
     agents.restart(state.id(), node, request.getIncarnation());
     return RestartServerResponse.getDefaultInstance();
+  }
+
+  private RestartServerResponse restartPrimary(
+      ClusterView view, NodeId node, RestartServerRequest request) {
+    RestartServerResponse.Builder answer = RestartServerResponse.newBuilder();
+    if (view.report(node)
+        .filter(r -> r.facts().incarnation() == request.getIncarnation())
+        .isEmpty()) {
+      return answer.build(); // a repeated request must not restart it twice
+    }
+    if (!request.getInPlace()) {
+      throw notReady(
+          "%s has become the primary, and was not restarted; repeat the command".formatted(node));
+    }
+    SwitchoverPreflight.of(view, node).stream()
+        .filter(finding -> !finding.passed())
+        .forEach(finding -> answer.addObstacles(finding.found()));
+    if (answer.getObstaclesCount() == 0) {
+      answer.setOperation(
+          clusters.change(
+              view.state(),
+              new ReplicatedCommand.PrepareSwitchover(
+                  new Switchover(node, node, request.getRequestedBy()))));
+    }
+    return answer.build();
   }
 
   private static RuntimeException notReady(String message) {

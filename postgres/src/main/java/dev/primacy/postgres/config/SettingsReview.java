@@ -119,7 +119,14 @@ public final class SettingsReview {
     if (setting.fromCommandLine()) {
       // The agent gives these settings on the command line only to raise them.
       if (StandbyLimits.NAMES.contains(setting.name()) && !written.equals(setting.value())) {
-        add(SERVER_FINDING_KIND_RAISED_TO_START, setting, written, "");
+        boolean isMore =
+            written.matches("\\d{1,18}")
+                && Long.parseLong(written) > Long.parseLong(setting.value());
+        add(
+            isMore ? SERVER_FINDING_KIND_RESTART_PENDING : SERVER_FINDING_KIND_RAISED_TO_START,
+            setting,
+            written,
+            "");
       }
     } else if (setting.pending() && !isOverridden(setting.name())) {
       add(SERVER_FINDING_KIND_RESTART_PENDING, setting, written, line == null ? "" : line.place());

@@ -3,7 +3,9 @@ package dev.primacy.postgres.config;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -25,7 +27,7 @@ public final class StandbyLimits {
               "max_prepared_transactions", "max_prepared_xacts setting",
               "max_locks_per_transaction", "max_locks_per_xact setting"));
 
-  static final List<String> NAMES = List.copyOf(ENTRIES.keySet());
+  public static final List<String> NAMES = List.copyOf(ENTRIES.keySet());
 
   private StandbyLimits() {}
 
@@ -44,5 +46,22 @@ public final class StandbyLimits {
       }
     }
     return needed;
+  }
+
+  /**
+   * Returns whether a running standby has replayed a higher value than its own. PostgreSQL then
+   * pauses its replay.
+   */
+  public static boolean areTooLow(SuperuserSession session, LocalServerSettings config)
+      throws SQLException, IOException {
+    ControlData control =
+        ControlData.of(config, config.directory(), Deadline.in(config.times().effect()));
+    for (Map.Entry<String, String> limit : ENTRIES.entrySet()) {
+      long own = session.one("show " + limit.getKey(), row -> row.getLong(1));
+      if (own < control.number(limit.getValue())) {
+        return true;
+      }
+    }
+    return false;
   }
 }

@@ -1,5 +1,6 @@
 package dev.primacy.postgres.config;
 
+import dev.primacy.core.document.SpellingSuggestion;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
@@ -67,18 +68,27 @@ public final class TrialStart {
   }
 
   private Optional<String> checkValues() throws IOException {
-    return ParameterCheck.refusals(config.binDir(), config.parameters()).stream()
+    List<ParameterCheck.Refusal> refusals =
+        ParameterCheck.refusals(config.binDir(), config.parameters());
+    List<String> names = refusals.isEmpty() ? List.of() : ParameterCheck.names(config.binDir());
+    return refusals.stream()
         .findFirst()
-        .map(r ->
-            "parameters.%s: %s%s"
-                .formatted(
-                    r.parameter(), r.reason(), r.hint().isEmpty() ? "" : " (" + r.hint() + ")"))
+        .map(r -> "parameters.%s: %s%s".formatted(r.parameter(), r.reason(), hint(r, names)))
         .or(() ->
             items(config.parameters().getOrDefault(SOCKETS, ""))
                 .filter(name -> name.startsWith("/") && !new File(name).canWrite())
                 .findFirst()
                 .map(name ->
                     "parameters.%s: PostgreSQL cannot write to %s".formatted(SOCKETS, name)));
+  }
+
+  private static String hint(ParameterCheck.Refusal refusal, List<String> names) {
+    if (refusal.reason().startsWith("unrecognized")) {
+      return SpellingSuggestion.closest(refusal.parameter(), names)
+          .map(close -> " (did you mean " + close + "?)")
+          .orElse("");
+    }
+    return refusal.hint().isEmpty() ? "" : " (" + refusal.hint() + ")";
   }
 
   /** On a node without data, this also checks the options of {@code initdb}. */
@@ -134,7 +144,9 @@ public final class TrialStart {
     if (rule.find()) {
       List<String> lines = rules.getOrDefault(rule.group(3), List.of());
       String line = lines.get(Math.min(Integer.parseInt(rule.group(2)), lines.size()) - 1);
-      return Optional.of("%s: '%s': %s".formatted(rule.group(3), line, rule.group(1)));
+      // Its options may hold a password, and status and history show this text.
+      String shown = line.replaceFirst("\\s(\\S+=|#).*", " ...");
+      return Optional.of("%s: '%s': %s".formatted(rule.group(3), shown, rule.group(1)));
     }
     Matcher map = USER_MAP.matcher(ended.output());
     if (map.find()) {

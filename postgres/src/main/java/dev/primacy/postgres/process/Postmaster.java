@@ -74,6 +74,14 @@ public record Postmaster(
     return status.equals("starting");
   }
 
+  /**
+   * Whether it is in recovery with {@code hot_standby = off}. It accepts sessions only as a
+   * primary.
+   */
+  public boolean isWarmStandby() {
+    return status.equals("standby");
+  }
+
   public boolean acceptsSessions() {
     return status.equals("ready");
   }

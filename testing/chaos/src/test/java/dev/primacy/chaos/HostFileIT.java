@@ -59,13 +59,45 @@ class HostFileIT {
           node.config(),
           text.replace("max_connections: \"50\"", "max_connections: \"60\", work_mem: 7MB"));
     }
-    cluster.agentPids().forEach(pid -> Libc.kill(Math.toIntExact(pid), Libc.SIGHUP));
+    assertThat(succeed("reload").out()).contains(cluster.primary() + ": reloaded");
     awaitOnAll("work_mem", "7MB");
     awaitFindings(findings -> findings.stream().anyMatch(HostFileIT::isPending));
     Run run = Run.of(cluster, "restart", "--rolling", "--yes");
     assertThat(run.exit()).as(run.toString()).isZero();
     awaitOnAll("max_connections", "60");
     awaitFindings(List::isEmpty);
+  }
+
+  @Test
+  @Order(2)
+  void theNodesCheckAChangeAndARollingRestartLowersAndRaisesLimits() {
+    NodeId primary = cluster.primary();
+    Run refused = Run.of(cluster, "config", "set", "parameters.max_wal_sender=8");
+    assertThat(refused.toString()).contains("nothing was changed", "did you mean max_wal_senders?");
+
+    Run set =
+        succeed(
+            "config",
+            "set",
+            "parameters.max_wal_senders=8",
+            "parameters.max_worker_processes=9",
+            "parameters.temp_buffers=9MB");
+    assertThat(set.toString())
+        .contains("a restart is needed for max_wal_senders, max_worker_processes");
+    assertThat(cluster.plan().nodes())
+        .allMatch(n -> cluster.server(n.id()).sql("show temp_buffers").equals("9MB"));
+    succeed("restart", "--rolling", "--yes");
+
+    assertThat(cluster.primary()).isEqualTo(primary);
+    awaitOnAll("max_wal_senders", "8");
+    awaitOnAll("max_worker_processes", "9");
+    awaitFindings(List::isEmpty);
+  }
+
+  private Run succeed(String... arguments) {
+    Run run = Run.of(cluster, arguments);
+    assertThat(run.exit()).as(run.toString()).isZero();
+    return run;
   }
 
   @Test
@@ -119,7 +151,7 @@ class HostFileIT {
         });
   }
 
-  /** The standbys stop to replay then, and cannot be promoted before they are restarted. */
+  /** The standbys stop to replay then, until their agents restart them. */
   @Test
   void aFailoverWorksAlthoughOnlyThePrimaryAllowsMoreConnections() {
     NodeId primary = cluster.primary();

@@ -122,7 +122,7 @@ final class FaultInjector {
       case CRASH_MANAGER, LOSE_MANAGER, FREEZE_MANAGER, CHANGE_LEADER -> failManager(fault);
       case LOSE_MANAGERS -> new SimulatedManagerDirectoryLoss(world).begin();
       case FALSE_SUSPICION -> suspect();
-      case SWITCHOVER -> operator.move();
+      case SWITCHOVER -> operator.moveOrRestart();
       case FORCED_FAILOVER -> operator.force();
       case STRAY_ORDER -> {
         List<Order> past = world.pastOrders(agent.node());

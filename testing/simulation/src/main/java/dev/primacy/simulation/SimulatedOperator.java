@@ -47,6 +47,17 @@ final class SimulatedOperator {
     }
   }
 
+  /** Requests a switchover to any node. For the primary itself, that is a restart. */
+  void moveOrRestart() {
+    ClusterState state = world.raft().state();
+    if (state.operation() instanceof Operation.Steady) {
+      NodeId target = random.oneOf(List.copyOf(world.agents().keySet()));
+      inject(
+          new ReplicatedCommand.PrepareSwitchover(
+              new Switchover(state.primary().orElseThrow(), target, "an operator")));
+    }
+  }
+
   /** Tries to remove any node. The log refuses that if the node is needed. */
   void remove() {
     inject(new ReplicatedCommand.RemoveNode(random.oneOf(List.copyOf(world.agents().keySet()))));

@@ -1,0 +1,72 @@
+package dev.primacy.cli.document;
+
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CONFIGURATION_BEHIND;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CONFIGURATION_REFUSED;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREADABLE_RULE;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREADABLE_SETTING;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.StatusRequest;
+import dev.primacy.cli.command.Poller;
+import dev.primacy.cli.output.ServerFindingText;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.ManagerClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** Waits until the nodes that answer have applied a version of the configuration, or refused it. */
+record AppliedVersion(ManagerClient managers, String cluster, long version) {
+
+  private static final Duration LIMIT = Duration.ofSeconds(20);
+  private static final long SILENT_MILLIS = 3000;
+
+  /** Returns a line for each node that does not use the version. */
+  List<String> await() {
+    try {
+      ClusterStatus status =
+          new Poller(LIMIT)
+              .until(() ->
+                  Optional.of(status())
+                      .filter(now -> now.getNodesList().stream().noneMatch(this::isExpected)))
+              .orElseGet(this::status);
+      return status.getNodesList().stream()
+          .flatMap(node ->
+              ServerFindingText.of(
+                  status,
+                  node,
+                  node.getDetails().getFindingsList().stream()
+                      .filter(f ->
+                          isRefusal(f)
+                              || f.getKind() == SERVER_FINDING_KIND_CONFIGURATION_BEHIND
+                              || f.getKind() == SERVER_FINDING_KIND_UNREADABLE_SETTING
+                              || f.getKind() == SERVER_FINDING_KIND_UNREADABLE_RULE)
+                      .toList())
+                  .stream())
+          .toList();
+    } catch (CommandFailure e) {
+      return List.of(
+          "the change is made; to see which nodes have applied it: primacy status " + cluster);
+    }
+  }
+
+  private boolean isExpected(NodeStatus node) {
+    return node.getDetails().hasConfigurationVersion()
+        && node.getDetails().getConfigurationVersion() < version
+        && node.getReportedMillisAgo() < SILENT_MILLIS
+        && node.getDetails().getFindingsList().stream().noneMatch(this::isRefusal);
+  }
+
+  private boolean isRefusal(ServerFinding finding) {
+    return finding.getKind() == SERVER_FINDING_KIND_CONFIGURATION_REFUSED
+        && Long.parseLong(finding.getOther()) >= version;
+  }
+
+  private ClusterStatus status() {
+    return managers
+        .leader(o -> o.status(StatusRequest.newBuilder().setCluster(cluster).build()))
+        .getClusters(0);
+  }
+}

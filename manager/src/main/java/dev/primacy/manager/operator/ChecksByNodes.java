@@ -1,0 +1,85 @@
+package dev.primacy.manager.operator;
+
+import dev.primacy.api.v1.ConfigurationChecked;
+import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.agents.AgentStreams;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * What the nodes' own PostgreSQL says about a proposed configuration.
+ *
+ * @param problems why nodes cannot use it
+ * @param notes what else the operator should know
+ */
+record ChecksByNodes(List<String> problems, List<String> notes) {
+
+  static ChecksByNodes of(ClusterView view, ClusterConfiguration next, AgentStreams agents) {
+    ClusterState state = view.state();
+    if (next.postgres().equals(state.configuration().postgres())) {
+      return new ChecksByNodes(List.of(), List.of());
+    }
+    Set<NodeId> connected = agents.connected(state.id());
+    List<NodeId> asked =
+        state.nodes().ids().stream()
+            .filter(node -> connected.contains(node) && view.lateReport(node).isPresent())
+            .toList();
+    List<Optional<ConfigurationChecked>> found =
+        agents.configurations().check(state.id(), asked, next);
+    SortedMap<NodeId, ConfigurationChecked> answers = new TreeMap<>();
+    asked.forEach(
+        node -> found.get(asked.indexOf(node)).ifPresent(answer -> answers.put(node, answer)));
+    if (answers.isEmpty() && !asked.isEmpty()) {
+      return new ChecksByNodes(
+          List.of("no node has checked the change in time; repeat the command"), List.of());
+    }
+
+    List<String> notes = new ArrayList<>(byText(answers, a -> a.getOverriddenList().stream()));
+    notes.addAll(
+        byText(
+            answers,
+            a ->
+                Stream.of(String.join(", ", a.getNeedsRestartList()))
+                    .filter(names -> !names.isEmpty() && state.hasHadPrimary())
+                    .map(names ->
+                        "a restart is needed for %s: primacy restart %s --rolling"
+                            .formatted(names, state.id()))));
+    state.nodes().ids().stream()
+        .filter(node -> !answers.containsKey(node))
+        .forEach(node ->
+            notes.add(node + " does not answer; it checks and applies the change when it is back"));
+    if (state.nodes().size() == 0) {
+      notes.add(
+          "there is no node yet whose PostgreSQL could check this; each one does when it joins");
+    }
+    return new ChecksByNodes(
+        byText(answers, a -> Stream.of(a.getProblem()).filter(text -> !text.isEmpty())), notes);
+  }
+
+  /** Returns each text once, with all nodes that have said it. */
+  private static List<String> byText(
+      SortedMap<NodeId, ConfigurationChecked> answers,
+      Function<ConfigurationChecked, Stream<String>> texts) {
+    Map<String, StringJoiner> nodes = new LinkedHashMap<>();
+    answers.forEach((node, answer) ->
+        texts
+            .apply(answer)
+            .forEach(
+                text -> nodes.computeIfAbsent(text, _ -> new StringJoiner(", ")).add(node.name())));
+    return nodes.entrySet().stream()
+        .map(said -> "on " + said.getValue() + ": " + said.getKey())
+        .toList();
+  }
+}
