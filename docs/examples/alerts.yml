@@ -42,6 +42,15 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }} had a failover in the last 15 minutes"
 
+      - alert: PrimacyPauseForgotten
+        expr: >-
+          time() > (max by (cluster, node) (primacy_pause_end_timestamp_seconds)
+          or max by (cluster, node) (primacy_pause_start_timestamp_seconds) + 3600)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }} {{ $labels.node }} is still paused: run primacy status"
+
       - alert: PrimacyFailoverWouldBeSlow
         expr: max by (cluster) (primacy_cluster_expected_write_gap_seconds) > 15
         for: 5m
@@ -50,7 +59,7 @@ groups:
           summary: "a failover of {{ $labels.cluster }} would stop writes for a long or unknown time: run primacy check"
 
       - alert: PrimacyNoFailoverPossible
-        expr: max by (cluster) (primacy_cluster_failover_possible) == 0
+        expr: max by (cluster) (primacy_cluster_failover_possible) == 0 unless max by (cluster) (primacy_cluster_paused) == 1
         for: 2m
         labels: {severity: critical}
         annotations:

@@ -64,7 +64,7 @@ function nodeCard(node) {
   const works = ['running', 'streaming'].includes(node.state) && !node.trouble;
   const role = words(node.role, 'ROLE');
   return card(works ? 'good' : 'bad', `${node.name}: ${node.sync_standby && role === 'standby' ? 'synchronous ' : ''}${role}`,
-    line(`${node.state.replaceAll('_', ' ')}, ${node.address}`), role !== 'primary' && lagChart(node));
+    line(`${node.agent_paused ? 'paused, ' : ''}${node.state.replaceAll('_', ' ')}, ${node.address}`), role !== 'primary' && lagChart(node));
 }
 
 function managerCard(manager) {
@@ -105,6 +105,9 @@ function accessCards({poolers, nodes}) {
 
 function operationCard(operation) {
   const {planned, forced, cause, choice, problem, outcome} = operation;
+  if (problem?.kind === 'OPERATION_PROBLEM_KIND_PROMOTED_BY_HAND') {
+    return card('good', `Epoch ${operation.epoch}: ${problem.nodes[0]} was promoted by hand`, line(element('small', '', when(new Date(Number(operation.begun_at_millis))))));
+  }
   const order = planned ?? forced;
   const kind = planned ? 'switchover' : forced ? 'forced failover' : 'failover';
   return card({OUTCOME_CONFIRMED: 'good', OUTCOME_UNDER_WAY: 'busy'}[outcome] ?? 'bad', `Epoch ${operation.epoch}: ${kind}, ${words(outcome, 'OUTCOME')}`,
@@ -119,6 +122,7 @@ function operationCard(operation) {
 
 function headline(cluster) {
   if (!cluster) return 'No cluster yet';
+  if (cluster.pauses.some(pause => !pause.node)) return `${cluster.name}: paused, so there is no failover`;
   if (cluster.commit_wait) return `${cluster.name}: writes have been waiting for ${Math.round(Number(cluster.commit_wait.millis) / 1000)} s`;
   if (cluster.phase === 'PHASE_STEADY' && !cluster.failover_budget.primary_up) return `${cluster.name}: primary ${cluster.primary}, ${words(cluster.verdict, 'VERDICT')}`;
   if (cluster.phase === 'PHASE_STEADY') return `${cluster.name}: ${cluster.primary} is primary in epoch ${cluster.epoch}`;

@@ -15,3 +15,16 @@ tests:
           - {labels: '{alertname="PrimacyPoolerGone", cluster="lost-a-new-one"}', value: 1}
           - {labels: '{alertname="PrimacyPoolerGone", cluster="lost-the-last"}', value: 1}
           - {labels: '{alertname="PrimacyPoolerInTrouble", cluster="broken"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'primacy_pause_start_timestamp_seconds{cluster="forgotten"}', values: '0+0x70'}
+      - {series: 'primacy_pause_start_timestamp_seconds{cluster="announced"}', values: '0+0x70'}
+      - {series: 'primacy_pause_end_timestamp_seconds{cluster="announced"}', values: '7200+0x70'}
+      - {series: 'primacy_pause_start_timestamp_seconds{cluster="overdue", node="pg2"}', values: '3000+0x70'}
+      - {series: 'primacy_pause_end_timestamp_seconds{cluster="overdue", node="pg2"}', values: '3300+0x70'}
+    promql_expr_test:
+      - expr: count by (cluster) (ALERTS{alertname="PrimacyPauseForgotten", alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{cluster="forgotten"}', value: 1}
+          - {labels: '{cluster="overdue"}', value: 1}

@@ -129,7 +129,7 @@ public final class Agent implements AutoCloseable {
         new NodeController(
             settings.node(), settings.settings(), loadMemory(postgres.stateDir()), lease, instance);
     leases = new LeaseWatchdog(file, server::quit);
-    leases.keep(lease);
+    leases.keep(controller.lease());
     loop =
         new AgentLoopThread(
             new AgentLoop(controller, AgentLoop.Pace.DEFAULT),

@@ -140,8 +140,10 @@ final class AgentLoopThread implements Runnable {
 
   private void carryOut(AgentAction action) {
     switch (action) {
-      case AgentAction.Observe _ ->
-          pendingResult = Optional.of(new AgentEvent.ObservationFinished(server.observe()));
+      case AgentAction.Observe _ -> {
+        server.noteGoal(loop.memory().goal());
+        pendingResult = Optional.of(new AgentEvent.ObservationFinished(server.observe()));
+      }
       case AgentAction.Save(AgentMemory memory) -> {
         save(memory);
         pendingResult = Optional.of(new AgentEvent.MemorySaved());

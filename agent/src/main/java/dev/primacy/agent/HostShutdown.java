@@ -80,7 +80,12 @@ public final class HostShutdown {
           Goal.PromiseOnly _,
           Goal.Detached _ ->
           report.memory().enrolled();
-      case Goal.BeStandby _, Goal.Enrol _, Goal.Bootstrap _, Goal.Stopped _, Goal.Rebuild _ ->
+      case Goal.BeStandby _,
+          Goal.Enrol _,
+          Goal.Bootstrap _,
+          Goal.Stopped _,
+          Goal.Paused _,
+          Goal.Rebuild _ ->
           false;
     };
   }

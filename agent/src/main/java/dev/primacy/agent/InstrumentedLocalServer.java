@@ -3,6 +3,7 @@ package dev.primacy.agent;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.LocalServer;
+import dev.primacy.core.order.Goal;
 import dev.primacy.metrics.AgentMetric;
 import dev.primacy.metrics.Metrics;
 import java.time.Duration;
@@ -57,6 +58,11 @@ final class InstrumentedLocalServer implements LocalServer {
   @Override
   public void giveUp() {
     server.giveUp();
+  }
+
+  @Override
+  public void noteGoal(Goal goal) {
+    server.noteGoal(goal);
   }
 
   Optional<Running> running() {

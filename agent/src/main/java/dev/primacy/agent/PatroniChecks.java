@@ -61,8 +61,14 @@ record PatroniChecks(
         report.server() instanceof ObservedServer.Primary
             || report.server() instanceof ObservedServer.Unresponsive;
     return runs
-        && (goal instanceof Goal.BePrimary || goal instanceof Goal.PrepareSwitchover)
+        && (goal instanceof Goal.BePrimary
+            || goal instanceof Goal.PrepareSwitchover
+            || isPausedWith(Goal.Paused.Serving.WRITES))
         && isCurrent.test(report.memory().accepted().epoch());
+  }
+
+  private boolean isPausedWith(Goal.Paused.Serving serving) {
+    return report.memory().goal().equals(new Goal.Paused(serving));
   }
 
   private boolean isSynchronous(boolean wanted) {
@@ -73,7 +79,8 @@ record PatroniChecks(
   private boolean isReplica(Map<String, String> query) {
     return report.server() instanceof ObservedServer.Standby standby
         && (report.memory().goal() instanceof Goal.BeStandby
-            || report.memory().goal() instanceof Goal.Detached)
+            || report.memory().goal() instanceof Goal.Detached
+            || isPausedWith(Goal.Paused.Serving.READS))
         && report.settings().reads()
         && query.entrySet().stream()
             .allMatch(filter -> fits(standby, filter.getKey(), filter.getValue()));
@@ -90,6 +97,7 @@ record PatroniChecks(
 
   private boolean isReady(Map<String, String> query) {
     return report.server() instanceof ObservedServer.Standby standby
+        && !isPausedWith(Goal.Paused.Serving.NOTHING)
         && lagsAtMost(
             standby, query.getOrDefault("lag", READY_LAG), !"write".equals(query.get("mode")));
   }

@@ -14,6 +14,7 @@ import dev.primacy.api.v1.ManagerProto;
 import dev.primacy.api.v1.OperationProto;
 import dev.primacy.api.v1.OperatorProto;
 import dev.primacy.api.v1.OptionsProto;
+import dev.primacy.api.v1.PauseProto;
 import dev.primacy.api.v1.PolicyProto;
 import dev.primacy.api.v1.PoolerProto;
 import dev.primacy.api.v1.RecoveryProto;
@@ -45,6 +46,7 @@ class WireCompatibilityTest {
         OptionsProto.getDescriptor(),
         ManagerProto.getDescriptor(),
         RecoveryProto.getDescriptor(),
+        PauseProto.getDescriptor(),
         PolicyProto.getDescriptor(),
         PoolerProto.getDescriptor(),
         InspectionProto.getDescriptor());

@@ -2,6 +2,7 @@ package dev.primacy.cli;
 
 import dev.primacy.cli.cluster.ClusterCommand;
 import dev.primacy.cli.cluster.FailoverCommand;
+import dev.primacy.cli.cluster.PauseCommand;
 import dev.primacy.cli.cluster.ReinitCommand;
 import dev.primacy.cli.cluster.ReloadCommand;
 import dev.primacy.cli.cluster.RemoveNodeCommand;
@@ -69,6 +70,7 @@ final class RootCommand implements Runnable {
           FailoverCommand.class,
           ReloadCommand.class,
           RestartCommand.class,
+          PauseCommand.class,
           ResumeCommand.class,
           ReinitCommand.class,
           RemoveNodeCommand.class,

@@ -11,7 +11,7 @@ import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.OperatorServiceGrpc.OperatorServiceBlockingStub;
 import dev.primacy.api.v1.ReinitNodeRequest;
-import dev.primacy.api.v1.ResumeFailoversRequest;
+import dev.primacy.api.v1.ResumeRequest;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.SwitchoverCheck;
@@ -222,9 +222,8 @@ public final class LocalCluster implements AutoCloseable {
 
   /** Does what {@code primacy resume} does; returns how many failovers had been counted. */
   public int resumeFailovers() {
-    ResumeFailoversRequest request =
-        ResumeFailoversRequest.newBuilder().setCluster(plan.cluster().name()).build();
-    return ask(operator -> operator.resumeFailovers(request)).getCounted();
+    ResumeRequest request = ResumeRequest.newBuilder().setCluster(plan.cluster().name()).build();
+    return ask(operator -> operator.resume(request)).getCounted();
   }
 
   /** Does what {@code primacy reinit} does. */

@@ -158,7 +158,7 @@ final class CommandFactoryTest {
         .isEqualTo(
             """
             orders: failovers are not delayed; their count was reset from 5 to 0
-            orders: failovers are not delayed; there was nothing to reset
+            orders: not paused, and failovers are not delayed; nothing was done
             """);
   }
 

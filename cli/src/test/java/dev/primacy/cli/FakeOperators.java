@@ -31,8 +31,8 @@ import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
 import dev.primacy.api.v1.RestartServerRequest;
 import dev.primacy.api.v1.RestartServerResponse;
-import dev.primacy.api.v1.ResumeFailoversRequest;
-import dev.primacy.api.v1.ResumeFailoversResponse;
+import dev.primacy.api.v1.ResumeRequest;
+import dev.primacy.api.v1.ResumeResponse;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.Switchover;
@@ -317,12 +317,11 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   }
 
   @Override
-  public void resumeFailovers(
-      ResumeFailoversRequest request, StreamObserver<ResumeFailoversResponse> observer) {
+  public void resume(ResumeRequest request, StreamObserver<ResumeResponse> observer) {
     answer(
         request,
         observer,
-        ResumeFailoversResponse.newBuilder()
+        ResumeResponse.newBuilder()
             .setCluster(request.getCluster())
             .setCounted(acceptedRequests.getAndIncrement() == 0 ? 5 : 0)
             .build());

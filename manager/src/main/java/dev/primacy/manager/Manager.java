@@ -26,6 +26,7 @@ import dev.primacy.manager.metrics.ManagerGauges;
 import dev.primacy.manager.metrics.OperationCounts;
 import dev.primacy.manager.operator.RequestRoutes;
 import dev.primacy.manager.operator.StatusQueries;
+import dev.primacy.manager.pause.PauseExpiry;
 import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.manager.rpc.ApiPort;
@@ -63,6 +64,7 @@ public final class Manager implements AutoCloseable {
   private final Server server;
   private final HttpServer http;
   private final LeadershipMover placement;
+  private final PauseExpiry pauseExpiry;
   private final MembershipWatch membership;
   private final CompletableFuture<End> ended = new CompletableFuture<>();
 
@@ -137,6 +139,7 @@ public final class Manager implements AutoCloseable {
             .andThen(page -> addCertificateGauge(page, settings)));
     http = ManagerPages.serve(settings.self().http(), settings.tls(), log::status, metrics);
     http.createContext("/", StatusPage.of(questions, problems));
+    pauseExpiry = new PauseExpiry(clusters, log::status, history::add);
     placement = new LeadershipMover(settings.id(), log, loop::snapshots, Manager::now);
     membership =
         new MembershipWatch(member, peers, reason -> ended.complete(new End(reason, true)));
@@ -192,6 +195,7 @@ public final class Manager implements AutoCloseable {
     log.addListener(loop);
     marks.keep(loop::snapshots);
     placement.start(this::fail);
+    pauseExpiry.start(this::fail);
     membership.start();
   }
 
@@ -236,6 +240,7 @@ public final class Manager implements AutoCloseable {
   public void close() {
     membership.close();
     placement.close();
+    pauseExpiry.close();
     marks.close();
     server.shutdownNow();
     history.close();

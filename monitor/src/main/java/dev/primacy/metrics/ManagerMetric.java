@@ -204,6 +204,26 @@ public enum ManagerMetric implements Metric {
       "How many more automatic failovers in a row happen at once. At 0, a failed primary gets up"
           + " to a minute to come back, until `primacy resume` or until a primary lasts 10 minutes.",
       "cluster"),
+  CLUSTER_PAUSED(
+      "primacy_cluster_paused",
+      GAUGE,
+      LEADING_MANAGER,
+      "1 while the whole cluster is paused, so that there is no failover.",
+      "cluster"),
+  PAUSE_START(
+      "primacy_pause_start_timestamp_seconds",
+      GAUGE,
+      LEADING_MANAGER,
+      "When each present pause began. `node` is empty for the pause of the whole cluster.",
+      "cluster",
+      "node"),
+  PAUSE_END(
+      "primacy_pause_end_timestamp_seconds",
+      GAUGE,
+      LEADING_MANAGER,
+      "When each present pause should end; no series for a pause without `--for`.",
+      "cluster",
+      "node"),
   CLUSTER_POLICY_REQUIRED(
       "primacy_cluster_policy_required_acknowledgements",
       GAUGE,

@@ -1,7 +1,6 @@
 package dev.primacy.wire;
 
 import dev.primacy.api.v1.Absence;
-import dev.primacy.api.v1.Automation;
 import dev.primacy.api.v1.FailoverBlocker;
 import dev.primacy.api.v1.FailoverCheck;
 import dev.primacy.api.v1.Fencing;
@@ -17,7 +16,6 @@ import dev.primacy.api.v1.Standing;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.core.cluster.ClusterTopology;
-import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.durability.PrimaryEpoch;
@@ -43,9 +41,6 @@ public final class ApiEnums {
 
   public static final EnumMapping<StalledCommits.Absence, Absence> ABSENCE =
       EnumMapping.of(StalledCommits.Absence.class, Absence.class);
-
-  public static final EnumMapping<Policy.Automation, Automation> AUTOMATION =
-      EnumMapping.of(Policy.Automation.class, Automation.class);
 
   public static final EnumMapping<RecoveryPlan.Doubt, RecoveryDoubt> DOUBT =
       EnumMapping.of(RecoveryPlan.Doubt.class, RecoveryDoubt.class);

@@ -38,6 +38,7 @@ public final class ClusterStatusMapper {
             .setVerdict(ApiEnums.VERDICT.write(view.judgement().verdict()))
             .setBegunEpoch(state.epoch().number())
             .setRevision(state.revision())
+            .addAllPauses(PauseMapper.write(state.pauses()))
             .setPolicy(ValueMapper.write(state.policy()))
             .setFailoverBudget(failoverBudget(view));
     state

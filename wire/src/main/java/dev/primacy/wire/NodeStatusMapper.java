@@ -62,6 +62,7 @@ public final class NodeStatusMapper {
           AgentReport report = h.report();
           builder
               .setPromisedEpoch(report.promised().number())
+              .setAgentPaused(isPaused(view.state(), report))
               .setReportedMillisAgo(Math.max(0, view.now().millisSince(h.at())))
               .setIncarnation(report.facts().incarnation())
               .setDetails(detailsOf(id, details));
@@ -85,6 +86,16 @@ public final class NodeStatusMapper {
             standby -> builder.setReplayBacklogBytes(standby.backlog()),
             builder.getDetailsBuilder()::clearReplayPace);
     return builder.build();
+  }
+
+  /**
+   * A report from an earlier pause does not confirm this one: the order to resume may still arrive.
+   */
+  private static boolean isPaused(ClusterState state, AgentReport report) {
+    return report.memory().isPaused()
+        && (!state.isPaused()
+            || state.isOutOfService(report.node())
+            || report.memory().accepted().index() > state.pauses().resumedAt());
   }
 
   private static ServerDetails detailsOf(NodeId id, Map<NodeId, ServerDetails> details) {

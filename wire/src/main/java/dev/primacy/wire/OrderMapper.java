@@ -6,6 +6,7 @@ import dev.primacy.api.v1.Goal.BeStandby;
 import dev.primacy.api.v1.Goal.Bootstrap;
 import dev.primacy.api.v1.Goal.Detached;
 import dev.primacy.api.v1.Goal.Enrol;
+import dev.primacy.api.v1.Goal.Paused;
 import dev.primacy.api.v1.Goal.PrepareSwitchover;
 import dev.primacy.api.v1.Goal.PromiseOnly;
 import dev.primacy.api.v1.Goal.Rebuild;
@@ -26,6 +27,9 @@ import java.util.Optional;
 
 /** Converts managers' orders, with their goals, to protobuf and back. */
 public final class OrderMapper {
+  private static final EnumMapping<Goal.Paused.Serving, Paused.Serving> SERVING =
+      EnumMapping.of(Goal.Paused.Serving.class, Paused.Serving.class);
+
   private OrderMapper() {}
 
   public static dev.primacy.api.v1.Order write(Order order) {
@@ -76,6 +80,8 @@ public final class OrderMapper {
                   .setBePrimary(write(primary))
                   .setCheckpoint(checkpoint));
       case Goal.StopPrimary _ -> builder.setStopPrimary(StopPrimary.getDefaultInstance());
+      case Goal.Paused(var serving) ->
+          builder.setPaused(Paused.newBuilder().setServing(SERVING.write(serving)));
       case Goal.Stopped _ -> builder.setStopped(Stopped.getDefaultInstance());
       case Goal.Rebuild(long order, String source, long highest, boolean cloneOnly) ->
           builder.setRebuild(
@@ -103,6 +109,7 @@ public final class OrderMapper {
                   read(goal.getPrepareSwitchover().getBePrimary()),
                   goal.getPrepareSwitchover().getCheckpoint()));
       case STOP_PRIMARY -> Optional.of(new Goal.StopPrimary());
+      case PAUSED -> Optional.of(new Goal.Paused(SERVING.read(goal.getPaused().getServing())));
       case STOPPED -> Optional.of(new Goal.Stopped());
       case REBUILD ->
           Optional.of(

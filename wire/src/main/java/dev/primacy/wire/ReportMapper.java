@@ -102,6 +102,7 @@ public final class ReportMapper {
             .setServer(server(facts.server()));
     facts.systemId().ifPresent(builder::setSystemId);
     facts.token().ifPresent(builder::setToken);
+    facts.storedTimeline().map(ValueMapper::write).ifPresent(builder::setStoredTimeline);
     facts.trouble().ifPresent(builder::setTrouble);
     facts
         .shutdown()
@@ -126,8 +127,9 @@ public final class ReportMapper {
                 facts.hasTrouble() ? Optional.of(facts.getTrouble()) : Optional.empty(),
                 new TreeMap<>(facts.getLimitsMap()),
                 false,
-                facts.hasShutdown()
-                    ? Optional.of(shutdown(facts.getShutdown()))
+                facts.hasShutdown() ? Optional.of(shutdown(facts.getShutdown())) : Optional.empty(),
+                facts.hasStoredTimeline()
+                    ? Optional.of(ValueMapper.read(facts.getStoredTimeline()))
                     : Optional.empty()));
   }
 

@@ -137,7 +137,6 @@ public final class ValueMapper {
             .setRemoteApply(policy.remoteApply())
             .setAsyncFallback(write(policy.asyncFallback()))
             .setLossBoundBytes(policy.lossBoundBytes())
-            .setAutomation(ApiEnums.AUTOMATION.write(policy.automation()))
             .setTimes(write(policy.times()));
     builder
         .getBudgetBuilder()
@@ -154,7 +153,6 @@ public final class ValueMapper {
         policy.getRequired(),
         read(policy.getAsyncFallback()),
         policy.getLossBoundBytes(),
-        ApiEnums.AUTOMATION.read(policy.getAutomation()),
         read(policy.getTimes()),
         policy.hasLease() ? Optional.of(read(policy.getLease())) : Optional.empty(),
         new Policy.Budget(policy.getBudget().getFailovers(), read(policy.getBudget().getCalm())),

@@ -76,6 +76,7 @@ class RoundTripTest {
             "pg1:5432", grant, new MaxWalEndToFollow(LINEAGE, Optional.of(END.lsn()))),
         new Goal.BeStandby("pg1:5432", grant, new MaxWalEndToFollow(LINEAGE, Optional.empty())),
         new Goal.Detached(),
+        new Goal.Paused(Goal.Paused.Serving.READS),
         new Goal.PromiseOnly(),
         new Goal.Stopped(),
         new Goal.PrepareSwitchover(
@@ -211,7 +212,8 @@ class RoundTripTest {
             Optional.of("disk full"),
             new TreeMap<>(Map.of("max_connections", 100L)),
             false,
-            Optional.of(new LocalFacts.Shutdown(true, 4, "archiver")));
+            Optional.of(new LocalFacts.Shutdown(true, 4, "archiver")),
+            Optional.of(new Timeline(3, 77)));
     return new AgentReport(N1, settings, new Incarnation(1, 8), memory, facts, new MonoTime(-7));
   }
 }

@@ -136,7 +136,8 @@ public final class RoleWatch implements AutoCloseable {
       case ObservedServer.Primary primary
           when confirmed.getConfirmedPrimary()
               && confirmed.getEpoch() == now.promised().number()
-              && primary.marker().equals(now.promised()) ->
+              // A paused agent writes no new marker after a restart by hand.
+              && (primary.marker().equals(now.promised()) || now.memory().isPaused()) ->
           Role.PRIMARY;
       case ObservedServer.Standby _ -> Role.STANDBY;
       case ObservedServer.Down _, ObservedServer.Absent _ -> Role.STOPPED;

@@ -46,6 +46,7 @@ import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.node.LongRunningEffects;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.fencing.StandbyDetacher;
@@ -101,6 +102,8 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private final CloneSlots cloneSlots;
   private final StandbyRebuilder rebuilder;
   private final StandbyPromoter promoter;
+  private final PausedStandbySignal standbySignal;
+  private volatile Optional<Goal.Paused> pause = Optional.empty();
   private Optional<ShutdownSupervisor> shutdown = Optional.empty();
   private volatile long askedToStop; // an incarnation
   private volatile Optional<Copying> copying = Optional.empty();
@@ -138,6 +141,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
         new StandbyRebuilder(
             instance, observations, cloneSlots, done -> copying = Optional.of(done));
     this.promoter = new StandbyPromoter(instance);
+    this.standbySignal = new PausedStandbySignal(instance.directory());
     this.checkpoints = new Checkpoints(config);
     this.settings = new OwnedSettingsWatch(instance, observations, reverted);
     this.hostSettings = new HostSettingsWatch(instance, reverted);
@@ -164,7 +168,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       LocalFacts seen = collector.collect();
       LocalFacts facts = rebuilder.addRewindState(failure.map(seen::withTrouble).orElse(seen));
       if (!lock.isEffectWaiting() && facts.token().isPresent()) {
-        facts = withShutdown(maintain(facts));
+        facts = pause.isPresent() ? onlyObserve(pause.get(), facts) : withShutdown(maintain(facts));
       }
       ServerDetails.Builder found = collector.details().toBuilder();
       copying.ifPresent(found::setCopying);
@@ -191,6 +195,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    */
   private LocalFacts maintain(LocalFacts facts) {
     try {
+      standbySignal.restore();
       serverLog.rotateIfNeeded();
       Optional<String> found = Optional.empty();
       switch (facts.server()) {
@@ -224,6 +229,32 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     } catch (IOException | SQLException e) {
       return facts.withTrouble(
           "cannot restore the PostgreSQL settings that Primacy needs: " + e.getMessage());
+    }
+  }
+
+  @Override
+  public void noteGoal(Goal goal) {
+    pause = goal instanceof Goal.Paused paused ? Optional.of(paused) : Optional.empty();
+  }
+
+  /** Replaces {@link #maintain} during a pause. */
+  private LocalFacts onlyObserve(Goal.Paused goal, LocalFacts facts) {
+    LocalFacts found = facts;
+    try {
+      found = facts.withStoredTimeline(instance.directory().history().newest().current());
+      standbySignal.removeOnce(goal, facts.server());
+      serverLog.rotateIfNeeded();
+      if (facts.server() instanceof ObservedServer.Standby standby) {
+        // The slot of a finished copy would fill the primary's disk.
+        cloneSlots.releaseIfDue(standby.end().lsn());
+      }
+      if (facts.server() instanceof ObservedServer.Primary
+          || (facts.server() instanceof ObservedServer.Standby && closedEnd().isEmpty())) {
+        hostSettings.reviewIfDue(facts);
+      }
+      return found;
+    } catch (IOException | SQLException e) {
+      return found.withTrouble("cannot check the paused server: " + e.getMessage());
     }
   }
 
@@ -272,6 +303,11 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   /** Reloads the server, and waits for the result. Another thread must observe meanwhile. */
   public NodeReload reload(Duration limit) {
+    if (pause.isPresent()) {
+      return NodeReload.newBuilder()
+          .setProblem("it is paused, and gets its settings when it is resumed")
+          .build();
+    }
     configuration.update();
     NodeReload.Builder result = NodeReload.newBuilder();
     hostSettings
@@ -319,7 +355,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    * May be called from any thread.
    */
   public boolean endCleanly(long incarnation) {
-    boolean begun = new ServerStopper(instance).endCleanly(incarnation);
+    boolean begun = pause.isEmpty() && new ServerStopper(instance).endCleanly(incarnation);
     if (begun) {
       askedToStop = incarnation;
     }

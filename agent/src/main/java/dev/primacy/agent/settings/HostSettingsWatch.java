@@ -130,6 +130,15 @@ public final class HostSettingsWatch {
         : instance.config().cluster().version();
   }
 
+  /** Reviews the running server from time to time, and changes nothing. */
+  public void reviewIfDue(LocalFacts facts) throws SQLException, IOException {
+    if (next.hasPassed() || reviewedIncarnation != facts.incarnation()) {
+      next = Deadline.in(INTERVAL);
+      review(instance.config());
+      reviewedIncarnation = facts.incarnation();
+    }
+  }
+
   private void review(LocalServerSettings wanted) throws SQLException, IOException {
     SuperuserSession session = instance.session();
     SettingsReview settings = SettingsReview.read(session, new HostOwnedFiles(wanted));

@@ -60,6 +60,7 @@ public final class CheckText {
 
   private void check(ClusterStatus cluster) {
     String name = cluster.getName() + ": ";
+    PauseText.of(cluster).forEach(line -> problems.add(name + line));
     if (cluster.getPhase() != Phase.PHASE_STEADY) {
       problems.add(name + phase(cluster));
       if (cluster.hasCommitWait()) {
@@ -67,9 +68,9 @@ public final class CheckText {
       }
     } else if (cluster.hasCommitWait()) {
       problems.add(name + String.join("; ", StalledCommitsText.of(cluster)));
-    } else if (!EnumText.of(cluster.getWaiting()).isEmpty()) {
+    } else if (!EnumText.of(cluster.getWaiting()).isEmpty() && !PauseText.isPaused(cluster)) {
       problems.add(name + EnumText.of(cluster.getWaiting()));
-    } else {
+    } else if (!PauseText.isPaused(cluster) || cluster.getFailoverBudget().getPrimaryUp()) {
       passed.add(name + "%s is primary, and commits work".formatted(cluster.getPrimary()));
     }
     if (TakeoverText.isImpossible(cluster)) {

@@ -47,6 +47,7 @@ public final class ExplainText {
     ExplainText text = new ExplainText(style);
     text.lines.addAll(of(answer, style));
     for (ClusterStatus cluster : status.getClustersList()) {
+      PauseText.of(cluster).forEach(line -> text.title("pause", line));
       cluster.getNodesList().stream()
           .flatMap(node -> TakeoverText.obstacle(cluster, node).stream())
           .forEach(line -> text.title("standby", line));
@@ -111,7 +112,8 @@ public final class ExplainText {
           candidate.isEmpty()
               ? "no new primary is chosen yet"
               : candidate + " is chosen, but not confirmed yet";
-      case OUTCOME_CONFIRMED -> candidate + " became primary";
+      case OUTCOME_CONFIRMED ->
+          candidate.isEmpty() ? OperationProblemText.of(operation) : candidate + " became primary";
       case OUTCOME_ABORTED -> "the switchover was aborted: " + OperationProblemText.of(operation);
       case OUTCOME_SUPERSEDED ->
           candidate.isEmpty()

@@ -38,6 +38,9 @@ public final class OperationProblemText {
           target + " was not in the durability rule";
       case OPERATION_PROBLEM_KIND_TARGET_BEHIND ->
           "%s still had %d bytes to replay".formatted(target, problem.getBytes());
+      case OPERATION_PROBLEM_KIND_PAUSED -> "an operator paused the cluster or " + target;
+      case OPERATION_PROBLEM_KIND_PROMOTED_BY_HAND ->
+          String.join(" ", problem.getNodesList()) + " was promoted by hand during a pause";
       case OPERATION_PROBLEM_KIND_RULE_CHANGING -> "the durability rule was being changed";
       case OPERATION_PROBLEM_KIND_POOLER_NOT_PAUSED ->
           "a pooler was not ready; run primacy check, and if it finds no problem with a pooler, end the long transactions on %s"

@@ -30,7 +30,6 @@ public final class StatusText {
   private static final Set<NoActionReason> NEEDS_OPERATOR =
       Set.of(
           NoActionReason.NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT,
-          NoActionReason.NO_ACTION_REASON_AUTOMATION_OFF,
           NoActionReason.NO_ACTION_REASON_OLD_PRIMARY_NOT_FENCED,
           NoActionReason.NO_ACTION_REASON_CANDIDATES_INCOMPLETE,
           NoActionReason.NO_ACTION_REASON_LOSS_BEYOND_ACCEPTED,
@@ -80,11 +79,13 @@ public final class StatusText {
     lines.add(head(cluster, managed));
     lines.add("  " + durability(cluster));
     notInForce(cluster).ifPresent(line -> lines.add("  " + style.paint(Tone.UNSETTLED, line)));
+    PauseText.of(cluster)
+        .forEach(line -> lines.add("  " + style.paint(Tone.UNSETTLED, style.plain(line))));
     if (cluster.hasCommitWait()) {
       StalledCommitsText.of(cluster).forEach(line -> lines.add("  " + style.paint(Tone.BAD, line)));
     }
     String waiting = EnumText.of(cluster.getWaiting());
-    if (!waiting.isEmpty()) {
+    if (!waiting.isEmpty() && !PauseText.isPaused(cluster)) {
       lines.add("  " + style.paint(Tone.UNSETTLED, waiting));
     }
     if (managed && isSteady(cluster) && TakeoverText.isImpossible(cluster)) {
@@ -154,6 +155,9 @@ public final class StatusText {
    * runs has a problem, such as a standby that could not connect again.
    */
   private String phase(ClusterStatus cluster) {
+    if (PauseText.isPaused(cluster)) {
+      return style.paint(Tone.UNSETTLED, "paused");
+    }
     if (isSteady(cluster) && cluster.hasCommitWait()) {
       return style.paint(Tone.BAD, StalledCommitsText.SHORT);
     }
@@ -246,6 +250,9 @@ public final class StatusText {
 
   /** A primary is "healthy" only if commits work, and a standby only if it could take over. */
   private static Cell verdict(ClusterStatus cluster, NodeStatus node) {
+    if (node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_PAUSED) {
+      return Cell.of("paused", Tone.UNSETTLED);
+    }
     if (node.getVerdict() == Verdict.VERDICT_HEALTHY) {
       if (node.getRole() == Role.ROLE_PRIMARY && cluster.hasCommitWait()) {
         return Cell.of(StalledCommitsText.SHORT, Tone.BAD);

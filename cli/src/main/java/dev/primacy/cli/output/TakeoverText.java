@@ -20,9 +20,11 @@ final class TakeoverText {
 
   private TakeoverText() {}
 
-  /** Whether the managers say that no failover would work now. */
+  /** Whether the managers say that no failover would work now, for another reason than a pause. */
   static boolean isImpossible(ClusterStatus cluster) {
-    return cluster.hasFailoverPossible() && !cluster.getFailoverPossible();
+    return cluster.hasFailoverPossible()
+        && !cluster.getFailoverPossible()
+        && !PauseText.isPaused(cluster);
   }
 
   /** Whether a failover is expected to work, and nothing else in the status speaks against that. */
@@ -45,6 +47,7 @@ final class TakeoverText {
   /** Returns the obstacle in a few words, for a table. */
   static String brief(TakeoverObstacle obstacle) {
     return switch (obstacle) {
+      case TAKEOVER_OBSTACLE_PAUSED -> "paused";
       case TAKEOVER_OBSTACLE_AGENT_SILENT -> "agent silent";
       case TAKEOVER_OBSTACLE_BEING_REBUILT -> "being rebuilt";
       case TAKEOVER_OBSTACLE_SERVER_NOT_RUNNING -> "not running";
@@ -67,7 +70,7 @@ final class TakeoverText {
 
   private static String blocker(ClusterStatus cluster) {
     return switch (cluster.getFailoverBlocker()) {
-      case FAILOVER_BLOCKER_AUTOMATION_OFF -> "automatic failover is switched off";
+      case FAILOVER_BLOCKER_PAUSED -> "the cluster is paused";
       case FAILOVER_BLOCKER_EXCLUDED_NODE_AHEAD ->
           "only a standby with promotion: must_not holds all WAL";
       case FAILOVER_BLOCKER_TOO_FEW_TO_ACKNOWLEDGE ->
@@ -98,12 +101,14 @@ final class TakeoverText {
 
   private static boolean isObstacle(TakeoverObstacle obstacle) {
     return obstacle != TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED
+        && obstacle != TakeoverObstacle.TAKEOVER_OBSTACLE_PAUSED
         && obstacle != TakeoverObstacle.TAKEOVER_OBSTACLE_PROMOTION_FORBIDDEN
         && obstacle != TakeoverObstacle.TAKEOVER_OBSTACLE_NEVER_SYNC_STANDBY;
   }
 
   private static String reason(ClusterStatus cluster, NodeStatus node) {
     return switch (node.getTakeoverObstacle()) {
+      case TAKEOVER_OBSTACLE_PAUSED -> "paused";
       case TAKEOVER_OBSTACLE_AGENT_SILENT ->
           "its agent is silent; start it on its host: primacy agent";
       case TAKEOVER_OBSTACLE_BEING_REBUILT ->

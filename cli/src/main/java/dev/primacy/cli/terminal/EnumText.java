@@ -147,8 +147,8 @@ public final class EnumText {
               + " the wrong one";
       case NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT ->
           "the primary has failed, but no standby can safely replace it";
-      case NO_ACTION_REASON_AUTOMATION_OFF ->
-          "the primary has failed, but automatic failover is switched off";
+      case NO_ACTION_REASON_PAUSED -> "the cluster is paused, so there is no failover";
+
       case NO_ACTION_REASON_TOO_MANY_FAILOVERS ->
           "the primary has failed again; after so many failovers, it gets time to come back";
       case NO_ACTION_REASON_NO_NODE_TO_BOOTSTRAP ->

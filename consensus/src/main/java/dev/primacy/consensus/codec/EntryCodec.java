@@ -6,10 +6,12 @@ import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.log.v1.CommandProto;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.OperationMapper;
+import dev.primacy.wire.PauseMapper;
 import dev.primacy.wire.ValueMapper;
 import java.util.Optional;
 
@@ -162,6 +164,11 @@ final class EntryCodec {
                   .setReason(ApiEnums.REBUILD_REASON.write(reason)));
       case ReplicatedCommand.RemoveNode(var node) ->
           builder.setRemoveNode(CommandProto.RemoveNode.newBuilder().setNode(node.name()));
+      case ReplicatedCommand.BeginPause(var node, var pause) ->
+          builder.setBeginPause(PauseMapper.write(node, pause));
+      case ReplicatedCommand.ResumeNode(var node) ->
+          builder.setResumeNode(CommandProto.ResumeNode.newBuilder().setNode(node.name()));
+      case ReplicatedCommand.ResumeCluster resume -> builder.setResumeCluster(write(resume));
       case ReplicatedCommand.ResumeFailovers _ ->
           builder.setResumeFailovers(CommandProto.ResumeFailovers.getDefaultInstance());
     }
@@ -182,6 +189,20 @@ final class EntryCodec {
             .setEpoch(confirm.epoch().number())
             .setLineage(ValueMapper.write(confirm.lineage()));
     confirm.phaseTimes().forEach(mark -> builder.addPhaseTimes(OperationMapper.write(mark)));
+    return builder.build();
+  }
+
+  private static CommandProto.ResumeCluster write(ReplicatedCommand.ResumeCluster resume) {
+    var builder = CommandProto.ResumeCluster.newBuilder();
+    resume
+        .primary()
+        .ifPresent(p ->
+            builder
+                .getPrimaryBuilder()
+                .setNode(p.node().name())
+                .setEpoch(p.epoch().number())
+                .setLineage(ValueMapper.write(p.lineage()))
+                .setFlushed(p.flushed().value()));
     return builder.build();
   }
 
@@ -247,6 +268,12 @@ final class EntryCodec {
           new ReplicatedCommand.OrderRebuild(
               new NodeId(command.getOrderRebuild().getNode()),
               ApiEnums.REBUILD_REASON.read(command.getOrderRebuild().getReason()));
+      case BEGIN_PAUSE ->
+          new ReplicatedCommand.BeginPause(
+              PauseMapper.node(command.getBeginPause()), PauseMapper.read(command.getBeginPause()));
+      case RESUME_NODE ->
+          new ReplicatedCommand.ResumeNode(new NodeId(command.getResumeNode().getNode()));
+      case RESUME_CLUSTER -> read(command.getResumeCluster());
       case RESUME_FAILOVERS -> new ReplicatedCommand.ResumeFailovers();
       case REMOVE_NODE ->
           new ReplicatedCommand.RemoveNode(new NodeId(command.getRemoveNode().getNode()));
@@ -273,5 +300,17 @@ final class EntryCodec {
     return new ReplicatedCommand.ActivateRule(
         activate.getNumber(),
         activate.hasFloor() ? Optional.of(StateCodec.read(activate.getFloor())) : Optional.empty());
+  }
+
+  private static ReplicatedCommand read(CommandProto.ResumeCluster resume) {
+    return new ReplicatedCommand.ResumeCluster(
+        Optional.of(resume.getPrimary())
+            .filter(_ -> resume.hasPrimary())
+            .map(p ->
+                new ReplicatedCommand.ResumeCluster.PromotedByHand(
+                    new NodeId(p.getNode()),
+                    new Epoch(p.getEpoch()),
+                    ValueMapper.read(p.getLineage()),
+                    new Lsn(p.getFlushed()))));
   }
 }

@@ -21,6 +21,7 @@ import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.EnumMapping;
 import dev.primacy.wire.OperationMapper;
+import dev.primacy.wire.PauseMapper;
 import dev.primacy.wire.ValueMapper;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -86,6 +87,8 @@ final class StateCodec {
             .setLastGrant(state.lastGrant())
             .setFailovers(state.failovers())
             .setCrashes(state.crashes())
+            .addAllPauses(PauseMapper.write(state.pauses()))
+            .setResumedAt(state.pauses().resumedAt())
             .setConfiguration(ConfigurationMapper.write(state.configuration()))
             .setRevision(state.revision());
     state.systemId().ifPresent(builder::setSystemId);
@@ -111,6 +114,7 @@ final class StateCodec {
         state.getFailovers(),
         state.getCrashes(),
         ConfigurationMapper.read(state.getConfiguration()),
+        PauseMapper.read(state.getPausesList(), state.getResumedAt()),
         state.getHistoryList().stream().map(OperationMapper::read).toList(),
         state.getRevision());
   }

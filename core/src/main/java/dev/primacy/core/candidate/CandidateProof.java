@@ -13,6 +13,8 @@ import static dev.primacy.core.safeguard.Safeguard.STANDBY_HOLDS_ACKNOWLEDGED;
 import static dev.primacy.core.safeguard.Safeguard.UNUSED_GRANT_COUNTS;
 import static dev.primacy.core.safeguard.Safeguard.WAIT_FOR_LEASE_EXPIRY;
 
+import dev.primacy.core.cluster.Pauses;
+import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule.Floor;
 import dev.primacy.core.durability.PrimaryEpoch;
@@ -145,7 +147,8 @@ public final class CandidateProof {
       return Optional.of(
           new FencingEvidence.AgentConfirmed(primaryEpoch.epoch(), primaryEpoch.primary()));
     }
-    return quorum && isLeaseOver(primaryEpoch)
+    // An agent that may still be paused does not stop its server when the lease expires.
+    return quorum && !view.state().pauses().leavesInDoubt(primaryEpoch) && isLeaseOver(primaryEpoch)
         ? Optional.of(
             new FencingEvidence.LeaseExpired(primaryEpoch.epoch(), primaryEpoch.primary(), counts))
         : statement.fence(primaryEpoch);
@@ -431,6 +434,16 @@ public final class CandidateProof {
    * commit may be on c alone, so b is not enough.
    */
   private List<LoggedDurabilityRule> inEffect(PrimaryEpoch primaryEpoch) {
+    Pauses pauses = view.state().pauses();
+    if (pauses.leavesInDoubt(primaryEpoch)) {
+      // Assume the weakest rule. It has no floor, so only the primary's own WAL is complete.
+      return List.of(
+          new LoggedDurabilityRule(
+              pauses.resumedAt(),
+              DurabilityRule.NONE_REQUIRED,
+              LoggedDurabilityRule.Stage.ACTIVE,
+              Optional.empty()));
+    }
     // The marker is written after the primary epoch's rule has replaced those of earlier primary
     // epochs.
     boolean marked = candidates.stream().anyMatch(r -> r.marker().equals(primaryEpoch.epoch()));

@@ -53,7 +53,7 @@ public record FailoverCandidate(
           .filter(r ->
               r.obeys(view.state().epoch(), begun.index())
                   || view.safeguards().isOff(DETACH_BEFORE_COUNTING))
-          .filter(r -> !view.hasVoidData(r))
+          .filter(r -> !view.hasVoidData(r) && !view.state().isOutOfService(node))
           .flatMap(r -> standby(view, r, view.safeguards().isOn(DETACH_BEFORE_COUNTING)))
           .ifPresent(candidates::add);
     }
@@ -68,7 +68,7 @@ public record FailoverCandidate(
     List<FailoverCandidate> candidates = new ArrayList<>();
     for (NodeId node : view.state().nodes().ids()) {
       view.report(node)
-          .filter(r -> !view.hasVoidData(r))
+          .filter(r -> !view.hasVoidData(r) && !view.state().isOutOfService(node))
           .flatMap(r -> potential(view, r))
           .ifPresent(candidates::add);
     }

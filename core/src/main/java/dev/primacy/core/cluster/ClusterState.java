@@ -11,6 +11,7 @@ import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
 import dev.primacy.core.cluster.ReplicatedCommand.ActivateRule;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginEpoch;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginForcedFailover;
+import dev.primacy.core.cluster.ReplicatedCommand.BeginPause;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginSwitchoverEpoch;
 import dev.primacy.core.cluster.ReplicatedCommand.Bootstrap;
 import dev.primacy.core.cluster.ReplicatedCommand.Bootstrapped;
@@ -25,7 +26,9 @@ import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
 import dev.primacy.core.cluster.ReplicatedCommand.PrepareSwitchover;
 import dev.primacy.core.cluster.ReplicatedCommand.Register;
 import dev.primacy.core.cluster.ReplicatedCommand.RemoveNode;
+import dev.primacy.core.cluster.ReplicatedCommand.ResumeCluster;
 import dev.primacy.core.cluster.ReplicatedCommand.ResumeFailovers;
+import dev.primacy.core.cluster.ReplicatedCommand.ResumeNode;
 import dev.primacy.core.cluster.ReplicatedCommand.StopPrimary;
 import dev.primacy.core.cluster.ReplicatedCommand.UpdateSettings;
 import dev.primacy.core.durability.DurabilityRule;
@@ -92,6 +95,7 @@ public record ClusterState(
     int failovers,
     int crashes,
     ClusterConfiguration configuration,
+    Pauses pauses,
     List<OperationRecord> history,
     long revision) {
 
@@ -124,6 +128,7 @@ public record ClusterState(
         0,
         0,
         configuration,
+        Pauses.NONE,
         List.of(),
         generation.numberOf(index));
   }
@@ -203,6 +208,7 @@ public record ClusterState(
         failovers,
         crashes,
         configuration,
+        pauses,
         history.subList(Math.max(0, history.size() - count), history.size()),
         revision);
   }
@@ -232,6 +238,9 @@ public record ClusterState(
     // it.
     boolean again = command instanceof Choose && safeguards.isOff(ONE_CHOICE_PER_EPOCH);
     if (basis != revision && safeguards.isOn(COMPARE_AND_SET) && !again) {
+      return this;
+    }
+    if (pauses.forbids(command)) {
       return this;
     }
     Draft draft = new Draft(this, index, safeguards);
@@ -273,6 +282,11 @@ public record ClusterState(
           draft.rebuild(c);
       case ResumeFailovers _ when failovers > 0 -> draft.resumeFailovers();
       case RemoveNode(NodeId node) when isRemovable(node) -> draft.remove(node);
+      case BeginPause c when hasHadPrimary() && c.node().map(this::isStandby).orElse(true) ->
+          draft.pause(c, atMillis);
+      case ResumeNode(NodeId node) when pauses.names(node) -> draft.resume(node);
+      case ResumeCluster c when isPaused() && c.primary().map(this::mayAdopt).orElse(true) ->
+          draft.resume(c, atMillis);
       case UpdateSettings _,
           ChangeConfiguration _,
           Bootstrap _,
@@ -291,6 +305,9 @@ public record ClusterState(
           MeasureLoss _,
           OrderRebuild _,
           RemoveNode _,
+          BeginPause _,
+          ResumeNode _,
+          ResumeCluster _,
           ResumeFailovers _ -> {
         return this;
       }
@@ -312,6 +329,26 @@ public record ClusterState(
     return !history.isEmpty()
         && history.getLast().outcome() == OperationRecord.Outcome.UNDER_WAY
         && history.getLast().planned().filter(Switchover::isRestart).isPresent();
+  }
+
+  /** Whether an operator has paused the whole cluster. */
+  public boolean isPaused() {
+    return pauses.cluster().isPresent();
+  }
+
+  /**
+   * Whether the node is paused, and neither commits nor a failover need it any more. Until then it
+   * works as usual, because it may be the only standby with the last commits.
+   */
+  public boolean isOutOfService(NodeId node) {
+    return pauses.names(node)
+        && primaryEpochs.stream()
+            .noneMatch(e ->
+                e.primary().equals(node) || e.rules().stream().anyMatch(r -> r.rule().names(node)));
+  }
+
+  private boolean mayAdopt(ResumeCluster.PromotedByHand promoted) {
+    return nodes.find(promoted.node()).isPresent() && epoch.isBefore(promoted.epoch());
   }
 
   private boolean hasLivePrimary() {
@@ -450,6 +487,7 @@ public record ClusterState(
     private long lastGrant;
     private int failovers;
     private int crashes;
+    private Pauses pauses;
     private ClusterConfiguration configuration;
     private final List<OperationRecord> history;
 
@@ -467,6 +505,7 @@ public record ClusterState(
       lastGrant = before.lastGrant();
       failovers = before.failovers();
       crashes = before.crashes();
+      pauses = before.pauses();
       history = new ArrayList<>(before.history());
     }
 
@@ -646,6 +685,8 @@ public record ClusterState(
                       index, rule, ACTIVE, floor, before.policy().leaseFor(rule))),
               false));
       operation = new Promoting(choice, index);
+      pauses = pauses.without(choice.candidate()); // it was not out of service yet
+
       replaceLastRecord(history.getLast().chosen(choice, losses));
     }
 
@@ -664,7 +705,10 @@ public record ClusterState(
     void changeRule(DurabilityRule rule) {
       PrimaryEpoch primaryEpoch = primaryEpochs.getLast();
       for (SyncStandbyGrant a : primaryEpoch.newestRule().rule().syncStandbys()) {
-        if (!rule.names(a.node()) && nodes.grantOf(a.node()).filter(a::equals).isPresent()) {
+        // A paused node keeps its grant, so that it still streams when its agent lets go of it.
+        if (!rule.names(a.node())
+            && !pauses.names(a.node())
+            && nodes.grantOf(a.node()).filter(a::equals).isPresent()) {
           nodes = nodes.changed(a.node(), Node::withoutGrant);
         }
       }
@@ -704,6 +748,73 @@ public record ClusterState(
 
     void remove(NodeId node) {
       nodes = nodes.without(node);
+      pauses = pauses.without(node);
+    }
+
+    void pause(BeginPause c, long atMillis) {
+      pauses = pauses.with(c.node(), c.pause());
+      if (c.node().isEmpty() && operation instanceof PreparingSwitchover) {
+        // Otherwise poolers would hold their clients for a switchover that does not come.
+        cancel(OperationProblem.of(OperationProblem.Kind.PAUSED), atMillis);
+      }
+    }
+
+    /**
+     * Takes the node's grant, so that its WAL is compared with the primary's before it counts
+     * again.
+     */
+    void resume(NodeId node) {
+      if (before.isOutOfService(node) && nodes.grantOf(node).isPresent()) {
+        nodes = nodes.changed(node, Node::withoutGrant);
+      }
+      pauses = pauses.without(node);
+    }
+
+    /** Lets the primary load and prove its rule again: see {@link Pauses#leavesInDoubt}. */
+    void resume(ResumeCluster c, long atMillis) {
+      pauses = pauses.resumed(index);
+      resumeFailovers();
+      c.primary().ifPresent(promoted -> adopt(promoted, atMillis));
+      if (operation instanceof Steady || operation instanceof Promoting) {
+        changeRule(primaryEpochs.getLast().newestRule().rule());
+      }
+    }
+
+    private void adopt(ResumeCluster.PromotedByHand promoted, long atMillis) {
+      epoch = promoted.epoch();
+      operation = new Steady();
+      nodes =
+          nodes
+              .each(Node::withoutGrant)
+              .changed(promoted.node(), n -> n.withGrant(Optional.empty()));
+      pauses = pauses.without(promoted.node());
+      EpochCause cause =
+          new EpochCause(primaryEpochs.getLast().primary(), Verdict.REPLACED_BY_ORDER, List.of());
+      addToHistory(
+          OperationRecord.begun(index, epoch, cause, Optional.empty(), atMillis)
+              .withProblem(Optional.of(OperationProblem.promotedByHand(promoted.node())))
+              .confirmed(atMillis, List.of()));
+      // The rule has a number from the pause, so this epoch too begins in doubt.
+      LoggedDurabilityRule rule =
+          new LoggedDurabilityRule(
+              before.revision(),
+              DurabilityRule.any(configuration.policy().required(), List.of()),
+              ACTIVE,
+              Optional.empty());
+      Timeline timeline = promoted.lineage().current();
+      primaryEpochs.clear();
+      primaryEpochs.add(
+          new PrimaryEpoch(
+              epoch,
+              promoted.node(),
+              PrimaryEpoch.Origin.REINSTATED,
+              index,
+              timeline,
+              ++lastGrant,
+              new Position(timeline, promoted.flushed()),
+              promoted.lineage(),
+              List.of(rule),
+              false));
     }
 
     void resumeFailovers() {
@@ -743,6 +854,7 @@ public record ClusterState(
           failovers,
           crashes,
           configuration,
+          pauses,
           history,
           index);
     }

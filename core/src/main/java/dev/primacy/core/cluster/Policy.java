@@ -22,7 +22,6 @@ public record Policy(
     int required,
     AsyncFallbackPolicy asyncFallback,
     long lossBoundBytes,
-    Automation automation,
     Times times,
     Optional<LeaseTerms> lease,
     Budget budget,
@@ -43,7 +42,6 @@ public record Policy(
           1,
           new AsyncFallbackPolicy.BySize(),
           0,
-          Automation.AUTOMATIC,
           Times.DEFAULT,
           Optional.empty(),
           Budget.DEFAULT,
@@ -56,19 +54,11 @@ public record Policy(
           0,
           new AsyncFallbackPolicy.BySize(),
           0,
-          Automation.AUTOMATIC,
           Times.DEFAULT,
           Optional.empty(),
           Budget.DEFAULT,
           Optional.of(DEFAULT_ISOLATION_LIMIT),
           false);
-
-  /** How much Primacy does without an operator. */
-  public enum Automation {
-    OBSERVE,
-    CONFIRM,
-    AUTOMATIC
-  }
 
   /**
    * The time limits for failures and delays. They trade speed against needless failovers, never
@@ -213,28 +203,12 @@ public record Policy(
 
   public Policy withLossBound(long bytes) {
     return new Policy(
-        required,
-        asyncFallback,
-        bytes,
-        automation,
-        times,
-        lease,
-        budget,
-        isolationLimit,
-        remoteApply);
+        required, asyncFallback, bytes, times, lease, budget, isolationLimit, remoteApply);
   }
 
   public Policy withBudget(Budget terms) {
     return new Policy(
-        required,
-        asyncFallback,
-        lossBoundBytes,
-        automation,
-        times,
-        lease,
-        terms,
-        isolationLimit,
-        remoteApply);
+        required, asyncFallback, lossBoundBytes, times, lease, terms, isolationLimit, remoteApply);
   }
 
   public Policy withLease(LeaseTerms terms) {
@@ -242,7 +216,6 @@ public record Policy(
         required,
         asyncFallback,
         lossBoundBytes,
-        automation,
         times,
         Optional.of(terms),
         budget,
@@ -252,15 +225,7 @@ public record Policy(
 
   public Policy withIsolationLimit(Optional<Duration> limit) {
     return new Policy(
-        required,
-        asyncFallback,
-        lossBoundBytes,
-        automation,
-        times,
-        lease,
-        budget,
-        limit,
-        remoteApply);
+        required, asyncFallback, lossBoundBytes, times, lease, budget, limit, remoteApply);
   }
 
   public Policy {

@@ -11,6 +11,7 @@ import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.PhaseTime;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
 import java.util.List;
 import java.util.Optional;
 
@@ -120,4 +121,22 @@ public sealed interface ReplicatedCommand {
 
   /** Forgets a node that nothing depends on. If its agent reports again, it is a new node. */
   record RemoveNode(NodeId node) implements ReplicatedCommand {}
+
+  /**
+   * Pauses a standby, or without one the whole cluster. It replaces an earlier pause of the same.
+   */
+  record BeginPause(Optional<NodeId> node, Pauses.Pause pause) implements ReplicatedCommand {}
+
+  /** Ends the pause of one node. */
+  record ResumeNode(NodeId node) implements ReplicatedCommand {}
+
+  /** Ends the pause of the whole cluster. */
+  record ResumeCluster(Optional<PromotedByHand> primary) implements ReplicatedCommand {
+
+    /**
+     * A server that an operator has promoted during the pause, and that is primary from {@code
+     * epoch} on.
+     */
+    public record PromotedByHand(NodeId node, Epoch epoch, Lineage lineage, Lsn flushed) {}
+  }
 }

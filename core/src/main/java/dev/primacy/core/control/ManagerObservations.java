@@ -135,6 +135,13 @@ final class ManagerObservations {
   /** Takes a new state from the log. Observations for one operation do not count for the next. */
   void stateChanged(ClusterState from, ClusterState to, MonoTime now) {
     acknowledged.retainGrantsOf(to);
+    if (from.isPaused() && !to.isPaused()) {
+      // Nobody could meet a time limit during the pause, so all begin again.
+      operationSince = Optional.of(now);
+      suspectedSince = Optional.empty();
+      missingSince.clear();
+      shortSince = Optional.empty();
+    }
     if (!from.operation().equals(to.operation())) {
       operationSince = Optional.of(now);
       missingSince.clear();

@@ -90,6 +90,7 @@ public final class TopologyBuilder {
   private static boolean mayServeReads(
       ClusterView view, PrimaryEpoch confirmed, NodeId id, Node node, DisplayedNode shown) {
     return node.settings().reads()
+        && !view.state().pauses().names(id)
         && node.rebuild().isEmpty()
         && view.report(id)
             .filter(report ->

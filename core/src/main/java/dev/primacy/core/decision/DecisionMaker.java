@@ -25,6 +25,12 @@ public final class DecisionMaker {
     if (view.isSuperseded()) {
       return new Hold(NoActionReason.SUPERSEDED);
     }
+    if (view.state().isPaused()) {
+      // Only a registered agent gets orders, and so learns of the pause.
+      return NodeAdmission.register(view)
+          .<Decision>map(Commit::new)
+          .orElse(new Hold(NoActionReason.PAUSED));
+    }
     Decision first = Failover.decide(view);
     if (first instanceof Commit) {
       return first;

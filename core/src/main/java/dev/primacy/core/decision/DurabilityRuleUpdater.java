@@ -17,6 +17,7 @@ import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.preflight.NodePausePreflight;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
@@ -140,11 +141,12 @@ final class DurabilityRuleUpdater {
     for (Node node : view.state().nodes().byId().values()) {
       node.grant().filter(a -> !next.contains(a) && mayEnter(a)).ifPresent(next::add);
     }
+    next.removeIf(a -> view.state().pauses().names(a.node()));
     if (next.size() >= required) {
       return DurabilityRule.any(required, newestPerNode(withoutClosed(next, required)));
     }
     // Fewer than W standbys are better than none, also on the way back from a reduced W.
-    if (next.size() >= current.required() || mayDegrade()) {
+    if (next.size() >= current.required() || mayDegrade() || mayDegradeForPause(current)) {
       return next.isEmpty()
           ? DurabilityRule.NONE_REQUIRED
           : DurabilityRule.any(next.size(), newestPerNode(next));
@@ -261,5 +263,14 @@ final class DurabilityRuleUpdater {
         .flatMap(
             most -> view.shortSince().filter(since -> view.now().since(since).compareTo(most) >= 0))
         .isPresent();
+  }
+
+  /**
+   * Whether the policy lets commits do without a paused standby. Waiting for it first would only
+   * hold them up.
+   */
+  private boolean mayDegradeForPause(DurabilityRule current) {
+    return NodePausePreflight.allowsFallback(view.state())
+        && view.state().pauses().nodes().keySet().stream().anyMatch(current::names);
   }
 }

@@ -6,7 +6,6 @@ import dev.primacy.core.candidate.FailoverDelay;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.candidate.UnfollowedPrimary;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.Policy.Automation;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginEpoch;
 import dev.primacy.core.cluster.ReplicatedCommand.Choose;
 import dev.primacy.core.cluster.ReplicatedCommand.Confirm;
@@ -90,9 +89,7 @@ public final class Failover {
    * replaced must not be fenced.
    */
   private static Decision begin(ClusterView view, Verdict verdict, List<Observation> evidence) {
-    if (view.state().policy().automation() != Automation.AUTOMATIC) {
-      return new Hold(NoActionReason.AUTOMATION_OFF);
-    }
+
     List<FailoverCandidate> potential = FailoverCandidate.potential(view);
     CandidateProof proof = new CandidateProof(view, potential);
     boolean replaceable =
@@ -158,6 +155,7 @@ public final class Failover {
         view.state().nodes().ids().stream()
             .filter(n -> !n.equals(choice.candidate()) && !choice.followers().contains(n))
             .filter(n -> !isStoppedForSwitchover(view, begun, n))
+            .filter(n -> !view.state().isOutOfService(n))
             .filter(n -> !UnfollowedPrimary.isPassedOver(view, begun, n))
             .flatMap(n -> view.report(n).stream())
             .anyMatch(r -> mayBecomeCandidate(view, begun, r) && r.facts().trouble().isEmpty());

@@ -74,7 +74,7 @@ public final class NodeAdmission {
    * Registers a node that the log does not know, or whose agent has enrolled again since. Also logs
    * changed settings.
    */
-  private static Optional<ReplicatedCommand> register(ClusterView view) {
+  static Optional<ReplicatedCommand> register(ClusterView view) {
     for (NodeId id : view.observationsByNode().keySet()) {
       Optional<AgentReport> report = view.report(id);
       if (report.isEmpty()) {
@@ -216,6 +216,7 @@ public final class NodeAdmission {
         view.state().nodes().byId().entrySet().stream()
             .filter(e -> e.getValue().grant().isPresent())
             .filter(e -> e.getValue().settings().acknowledge())
+            .filter(e -> !view.state().isOutOfService(e.getKey()))
             .filter(e -> view.report(e.getKey()).filter(r -> r.facts().fsync()).isPresent())
             .filter(e -> !needsCopy(view, e.getKey()))
             .count();
@@ -263,6 +264,7 @@ public final class NodeAdmission {
                     .rebuild()
                     .filter(r -> r.reason() == RebuildReason.DIVERGED)
                     .isPresent())
+            .filter(e -> !view.state().isOutOfService(e.getKey()))
             .anyMatch(e -> view.report(e.getKey()).isPresent());
   }
 
@@ -281,6 +283,10 @@ public final class NodeAdmission {
 
   /** Whether a node can follow the primary only after its data has been replaced. */
   static boolean needsCopy(ClusterView view, NodeId id) {
+    if (view.state().pauses().names(id)
+        || view.report(id).filter(r -> r.memory().isPaused()).isPresent()) {
+      return false;
+    }
     return isEmpty(view, id)
         || RemovedWal.isNeededBy(view, id)
         || settledStandby(view, id).filter(s -> !isOnHistory(view, s)).isPresent();
@@ -319,6 +325,7 @@ public final class NodeAdmission {
             .sharedWith(diverged.lineage(), diverged.end());
     long copies =
         view.state().nodes().byId().entrySet().stream()
+            .filter(e -> !view.state().isOutOfService(e.getKey()))
             .filter(e -> !e.getKey().equals(id) && !e.getKey().equals(primaryEpoch.primary()))
             .filter(e ->
                 e.getValue().rebuild().isEmpty() && !view.observations(e.getKey()).isRestored())

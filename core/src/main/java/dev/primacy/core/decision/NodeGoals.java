@@ -40,8 +40,16 @@ public final class NodeGoals {
     if (view.observations(id).duplicate()) {
       return Optional.empty();
     }
+    boolean paused = view.state().isPaused() || view.state().isOutOfService(id);
     if (needsEnrolment(view, id)) {
-      return view.isMemoryExpected(id)
+      // An enrolment would end the pause of a node whose data an operator has just restored.
+      boolean staysPaused =
+          paused
+              && view.observations(id)
+                  .report()
+                  .filter(h -> h.report().memory().isPaused())
+                  .isPresent();
+      return staysPaused || view.isMemoryExpected(id)
           ? Optional.empty()
           : Optional.of(new Goal.Enrol(view.state().lastGrant()));
     }
@@ -51,6 +59,9 @@ public final class NodeGoals {
         || node.isEmpty()
         || node.get().registrationIndex() <= report.get().memory().enrolmentIndex()) {
       return Optional.empty();
+    }
+    if (paused) {
+      return Optional.of(new Goal.Paused(serving(view.state(), id)));
     }
     return switch (view.state().operation()) {
       case Created _ -> Optional.empty();
@@ -66,6 +77,15 @@ public final class NodeGoals {
       case Promoting _ -> Optional.of(chosen(view, id, node.get()));
       case Steady _ -> Optional.of(steady(view.state(), id, node.get()));
     };
+  }
+
+  private static Goal.Paused.Serving serving(ClusterState state, NodeId id) {
+    if (state.operation() instanceof Steady && state.primary().filter(id::equals).isPresent()) {
+      return Goal.Paused.Serving.WRITES;
+    }
+    return state.pauses().names(id) || state.nodes().find(id).flatMap(Node::rebuild).isPresent()
+        ? Goal.Paused.Serving.NOTHING
+        : Goal.Paused.Serving.READS;
   }
 
   private static boolean needsEnrolment(ClusterView view, NodeId id) {
@@ -164,6 +184,7 @@ public final class NodeGoals {
     boolean othersAreCandidates =
         view.state().nodes().ids().stream()
             .filter(n -> !n.equals(view.state().primaryEpochs().getLast().primary()))
+            .filter(n -> !view.state().isOutOfService(n))
             .flatMap(n -> view.report(n).stream())
             .filter(r -> r.server() instanceof ObservedServer.Standby)
             .allMatch(r -> isCandidate(view, begun, r));

@@ -76,7 +76,6 @@ public final class ConfigurationDocument {
         Integer.parseInt(text(STANDBYS)),
         fallback(),
         Units.parseSize(text(MAX_DATA_LOSS)).orElseThrow(),
-        Policy.Automation.AUTOMATIC,
         Policy.Times.forDelay(delay),
         text(ON_MANAGERS_LOST).equals("stop")
             ? Optional.of(LeaseTerms.forDelay(delay))

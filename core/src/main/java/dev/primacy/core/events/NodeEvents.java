@@ -40,6 +40,16 @@ public final class NodeEvents {
   /** Takes the newest report, and the step that follows from it. */
   public void see(AgentReport report, NodeControllerResult step, MonoTime now) {
     last.ifPresent(before -> changes(before, report));
+    if (report.memory().isPaused() != last.filter(r -> r.memory().isPaused()).isPresent()) {
+      isExpectedToRun = false;
+      told.clear();
+      log.accept(
+          info(
+              report.node()
+                  + (report.memory().isPaused()
+                      ? " is paused, so its agent only observes PostgreSQL"
+                      : " is no longer paused")));
+    }
     last = Optional.of(report);
     if (lastStep.filter(step::equals).isEmpty()) {
       lastStep = Optional.of(step);
@@ -161,7 +171,7 @@ public final class NodeEvents {
     NodeId node = report.node();
     return switch (why) {
       // The managers know more about these, and tell it.
-      case AS_ORDERED, NO_DATA, MARKER_UNACKNOWLEDGED -> Optional.empty();
+      case AS_ORDERED, PAUSED, NO_DATA, MARKER_UNACKNOWLEDGED -> Optional.empty();
       case NOT_ENROLLED -> Optional.of(info(node + " waits until the managers let it join"));
       case UNUSABLE_DATA, DATA_MISSED ->
           Optional.of(

@@ -5,12 +5,14 @@ import static dev.primacy.core.events.LogLine.warning;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
+import dev.primacy.core.cluster.Pauses;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.evidence.Loss;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.units.Amounts;
 import java.time.Duration;
@@ -44,6 +46,8 @@ final class StateChanges {
       log.accept(
           info("the configuration has changed to version " + after.configuration().version()));
     }
+    pause(Optional.empty());
+    after.nodes().ids().forEach(id -> pause(Optional.of(id)));
     if (!before.hasHadPrimary()) {
       firstPrimary();
     }
@@ -64,6 +68,22 @@ final class StateChanges {
     }
     if (before.failoversLeft() <= 0 && after.failoversLeft() > 0) {
       log.accept(info("automatic failovers happen without an added delay again"));
+    }
+  }
+
+  private void pause(Optional<NodeId> node) {
+    String subject = node.map(NodeId::name).orElse("the cluster");
+    Optional<Pauses.Pause> now = after.pauses().of(node);
+    if (now.isPresent() != before.pauses().of(node).isPresent()) {
+      log.accept(
+          info(
+              now.map(p ->
+                      "%s is paused by %s%s"
+                          .formatted(
+                              subject,
+                              p.requestedBy(),
+                              p.reason().isEmpty() ? "" : ": " + p.reason()))
+                  .orElse(subject + " is no longer paused")));
     }
   }
 
@@ -123,6 +143,13 @@ final class StateChanges {
   }
 
   private static LogLine begun(OperationRecord operation) {
+    Optional<OperationProblem> byHand =
+        operation.problem().filter(p -> p.kind() == OperationProblem.Kind.PROMOTED_BY_HAND);
+    if (byHand.isPresent()) {
+      return info(
+          "%s is now primary (epoch %s), after its promotion by hand"
+              .formatted(LogLine.listOf(byHand.get().nodes()), operation.epoch()));
+    }
     return operation
         .planned()
         .map(s ->

@@ -74,6 +74,10 @@ public record AgentMemory(
     return enrolled && grant > highestVoidGrant;
   }
 
+  public boolean isPaused() {
+    return goal instanceof Goal.Paused;
+  }
+
   AgentMemory accepting(Order order) {
     return new AgentMemory(
         enrolled,
@@ -170,7 +174,7 @@ public record AgentMemory(
   }
 
   /** Whether a data directory that carries this token belongs to this memory. */
-  boolean owns(long dataToken) {
+  public boolean owns(long dataToken) {
     return dataToken == token || dataToken == previousToken;
   }
 }

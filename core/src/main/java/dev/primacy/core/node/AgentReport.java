@@ -38,9 +38,13 @@ public record AgentReport(
     return memory.accepted().epoch();
   }
 
-  /** Whether the agent has promised the current epoch to managers of the current generation. */
+  /**
+   * Whether the agent has promised the current epoch to managers of the current generation. A
+   * paused agent enforces nothing, so its promise does not count.
+   */
   public boolean hasPromised(ClusterState state) {
     return memory.accepted().generation().equals(state.generation())
+        && !memory.isPaused()
         && promised().equals(state.epoch());
   }
 
@@ -81,6 +85,7 @@ public record AgentReport(
   public boolean obeys(Epoch epoch, long index) {
     return memory.enrolled()
         && memory.accepted().epoch().equals(epoch)
+        && !memory.isPaused()
         && memory.accepted().index() >= index;
   }
 

@@ -66,6 +66,7 @@ final class IsolationTimer {
           Goal.Detached _,
           Goal.StopPrimary _,
           Goal.Stopped _,
+          Goal.Paused _,
           Goal.Rebuild _ ->
           Optional.empty();
     };

@@ -1,5 +1,6 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.wal.Timeline;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -21,6 +22,7 @@ import java.util.TreeMap;
  * @param rewindPending whether a rewind has failed or was interrupted, and can be tried again; the
  *     managers are not told
  * @param shutdown present from the beginning of a shutdown until the next start
+ * @param storedTimeline the newest timeline in the data directory; only a paused agent reads it
  */
 public record LocalFacts(
     OptionalLong systemId,
@@ -31,7 +33,8 @@ public record LocalFacts(
     Optional<String> trouble,
     SortedMap<String, Long> limits,
     boolean rewindPending,
-    Optional<Shutdown> shutdown) {
+    Optional<Shutdown> shutdown,
+    Optional<Timeline> storedTimeline) {
 
   /**
    * A shutdown of the server, also one begun by hand. The agent ends one that makes no progress.
@@ -63,6 +66,7 @@ public record LocalFacts(
         trouble,
         Collections.emptySortedMap(),
         false,
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -72,6 +76,20 @@ public record LocalFacts(
 
   public LocalFacts with(Shutdown begun) {
     return with(server, trouble, limits, rewindPending, Optional.of(begun));
+  }
+
+  public LocalFacts withStoredTimeline(Timeline newest) {
+    return new LocalFacts(
+        systemId,
+        token,
+        incarnation,
+        fsync,
+        server,
+        trouble,
+        limits,
+        rewindPending,
+        shutdown,
+        Optional.of(newest));
   }
 
   public LocalFacts withTrouble(String words) {
@@ -93,7 +111,16 @@ public record LocalFacts(
       boolean rewindPending,
       Optional<Shutdown> shutdown) {
     return new LocalFacts(
-        systemId, token, incarnation, fsync, server, trouble, limits, rewindPending, shutdown);
+        systemId,
+        token,
+        incarnation,
+        fsync,
+        server,
+        trouble,
+        limits,
+        rewindPending,
+        shutdown,
+        storedTimeline);
   }
 
   public boolean isStopping() {

@@ -1,5 +1,7 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.order.Goal;
+
 /**
  * The local PostgreSQL server, as the agent observes and changes it. One thread does both, but
  * observations go on while one of the {@link LongRunningEffects} runs. The real server and the
@@ -27,4 +29,10 @@ public interface LocalServer {
    * effect takes long.
    */
   default void giveUp() {}
+
+  /**
+   * Tells the server the node's goal before each observation. Under {@link Goal.Paused}, an
+   * observation repairs nothing.
+   */
+  default void noteGoal(Goal goal) {}
 }

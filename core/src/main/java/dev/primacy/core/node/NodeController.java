@@ -210,6 +210,9 @@ public final class NodeController {
       adopted = true;
       attachedIncarnation = facts.incarnation();
     }
+    if (memory.isPaused()) {
+      return whilePaused(facts, now);
+    }
     dropUnneededLease(facts, now);
     limitLeaseToGoal();
     if (hasOutlivedLease(facts, now)) {
@@ -239,6 +242,16 @@ public final class NodeController {
     return step;
   }
 
+  /**
+   * Only takes orders. It keeps no lease that would end right after the pause; see {@link
+   * #awaitsLease}.
+   */
+  private NodeControllerResult whilePaused(LocalFacts facts, MonoTime now) {
+    dataMissingSince = Optional.empty();
+    lease = lease.filter(held -> !held.isOver(now.plus(held.length().dividedBy(2))));
+    return acceptOffer(facts).<NodeControllerResult>map(Remember::new).orElse(new Rest(Why.PAUSED));
+  }
+
   private static NodeControllerResult towards(Goal goal, StepContext now) {
     return switch (goal) {
       case Goal.Enrol _, Goal.PromiseOnly _ -> new Rest(Why.AS_ORDERED);
@@ -248,6 +261,7 @@ public final class NodeController {
       case Goal.StopPrimary _ -> PrimarySteps.stopPrimary(now);
       case Goal.BeStandby beStandby -> StandbySteps.beStandby(beStandby, now);
       case Goal.Detached _ -> StandbySteps.detached(now);
+      case Goal.Paused _ -> new Rest(Why.PAUSED);
       case Goal.Stopped _ -> StandbySteps.stopped(now);
       case Goal.Rebuild rebuild -> StandbySteps.rebuild(rebuild, now);
     };
@@ -272,7 +286,7 @@ public final class NodeController {
    * process.
    */
   public Optional<Lease> lease() {
-    return lease;
+    return memory.isPaused() ? Optional.empty() : lease; // no watchdog acts during a pause
   }
 
   /**

@@ -18,6 +18,7 @@ public sealed interface NodeControllerResult {
   /** Why the agent does nothing. */
   enum Why {
     AS_ORDERED,
+    PAUSED,
     NOT_ENROLLED,
     NO_DATA,
     UNUSABLE_DATA,

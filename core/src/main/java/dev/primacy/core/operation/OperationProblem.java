@@ -33,6 +33,11 @@ public record OperationProblem(
     CHECKPOINT_TOO_SLOW,
     POOLER_NOT_PAUSED,
 
+    /** An operator paused the cluster while the switchover was prepared. */
+    PAUSED,
+    /** An operator promoted the node during a pause, and let it stay primary. */
+    PROMOTED_BY_HAND,
+
     // The switchover went wrong after the old primary was ordered to stop.
     PRIMARY_AGENT_SILENT,
     TARGET_AGENT_SILENT,
@@ -68,6 +73,10 @@ public record OperationProblem(
 
   public static OperationProblem targetIsBehind(long bytes) {
     return new OperationProblem(Kind.TARGET_BEHIND, Optional.empty(), bytes, List.of());
+  }
+
+  public static OperationProblem promotedByHand(NodeId node) {
+    return new OperationProblem(Kind.PROMOTED_BY_HAND, Optional.empty(), 0, List.of(node));
   }
 
   public static OperationProblem managersLost(List<NodeId> gone) {

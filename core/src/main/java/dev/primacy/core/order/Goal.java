@@ -29,6 +29,7 @@ public sealed interface Goal {
           PromiseOnly _,
           StopPrimary _,
           Stopped _,
+          Paused _,
           Rebuild _ ->
           Optional.empty();
     };
@@ -146,4 +147,15 @@ public sealed interface Goal {
    *     may be the only second copy of acknowledged commits
    */
   record Rebuild(long order, String source, long highestGrant, boolean cloneOnly) implements Goal {}
+
+  /** Observe and report, and change nothing. */
+  record Paused(Serving serving) implements Goal {
+
+    /** Which clients the node's health checks still invite. */
+    public enum Serving {
+      WRITES,
+      READS,
+      NOTHING
+    }
+  }
 }

@@ -5,7 +5,6 @@ import dev.primacy.core.candidate.CandidateRanking;
 import dev.primacy.core.candidate.FailoverCandidate;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Verdict;
@@ -43,7 +42,7 @@ public record FailoverReadiness(
 
   /** Why writes would not continue by themselves. */
   public enum Blocker {
-    AUTOMATION_OFF,
+    PAUSED,
     /** The running standbys lack the evidence for a promotion, or none may be promoted. */
     NO_CANDIDATE,
     /** Only a standby that must not be promoted holds all WAL. */
@@ -59,6 +58,7 @@ public record FailoverReadiness(
     /** Its data is being replaced. */
     BEING_REBUILT,
     SERVER_NOT_RUNNING,
+    PAUSED,
     /** Its settings forbid that it becomes primary. */
     PROMOTION_FORBIDDEN,
     NOT_STREAMING,
@@ -99,8 +99,8 @@ public record FailoverReadiness(
             .filter(c -> !c.node().equals(primaryEpoch.primary()))
             .filter(c -> isStandby(view.report(c.node())))
             .toList();
-    if (view.state().policy().automation() != Policy.Automation.AUTOMATIC) {
-      return blocked(Blocker.AUTOMATION_OFF, obstacles);
+    if (view.state().isPaused()) {
+      return blocked(Blocker.PAUSED, obstacles);
     }
     return suffice(view, standbys)
         ? choose(view, levelled(view, standbys), obstacles)
@@ -185,6 +185,9 @@ public record FailoverReadiness(
       ClusterView view, PrimaryEpoch primaryEpoch, NodeId id) {
     Node node = view.state().nodes().find(id).orElseThrow();
     Optional<AgentReport> report = view.report(id);
+    if (view.state().pauses().names(id)) {
+      return Optional.of(Obstacle.PAUSED);
+    }
     if (report.isEmpty()) {
       return Optional.of(Obstacle.AGENT_SILENT);
     }

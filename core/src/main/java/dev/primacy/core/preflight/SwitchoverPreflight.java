@@ -104,6 +104,15 @@ public final class SwitchoverPreflight {
   }
 
   private void checkTarget(PrimaryEpoch primaryEpoch, ObservedServer.Primary primary) {
+    if (view.state().pauses().names(target)) {
+      addFinding(
+          Check.TARGET_MAY_BE_PRIMARY,
+          false,
+          "%s is paused; first: primacy resume %s --node %s"
+              .formatted(target, view.state().id(), target),
+          OperationProblem.of(Kind.PAUSED));
+      return;
+    }
     checkPromotion();
     Optional<SyncStandbyGrant> grant = view.state().nodes().grantOf(target);
     Optional<ObservedServer.Walsender> walsender =

@@ -22,7 +22,7 @@ public enum NoActionReason {
   WAITING_FOR_TARGET,
   NODE_CLAIMED_TWICE,
   NOBODY_COULD_REPLACE_IT,
-  AUTOMATION_OFF,
+  PAUSED,
   /** After many failovers in a row, the next one waits: see {@code FailoverDelay}. */
   TOO_MANY_FAILOVERS,
   NO_NODE_TO_BOOTSTRAP,

@@ -391,7 +391,6 @@ final class DurabilityRuleUpdaterTest {
         required,
         degrade,
         0,
-        Policy.QUORUM.automation(),
         Policy.QUORUM.times(),
         Policy.QUORUM.lease(),
         Policy.QUORUM.budget(),

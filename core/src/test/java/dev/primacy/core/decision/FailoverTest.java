@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.cluster.Policy.Automation;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginEpoch;
@@ -22,7 +21,6 @@ import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -128,24 +126,7 @@ final class FailoverTest {
         arguments(
             "asynchronous: whether the standby has all is not known",
             aCluster(Policy.ASYNC).withPrimary("a").withStandby("b").silent("a", 60_000),
-            hold),
-        arguments(
-            "automation is off: a human decides",
-            aCluster(
-                    new Policy(
-                        1,
-                        Policy.QUORUM.asyncFallback(),
-                        0,
-                        Automation.OBSERVE,
-                        Policy.QUORUM.times(),
-                        Policy.QUORUM.lease(),
-                        Policy.QUORUM.budget(),
-                        Optional.empty(),
-                        false))
-                .withPrimary("a")
-                .withStandby("b")
-                .silent("a", 60_000),
-            "AUTOMATION_OFF"));
+            hold));
   }
 
   @ParameterizedTest(name = "{0}")

@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.cluster.Pauses;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ReplicatedCommand;
@@ -24,6 +25,7 @@ import dev.primacy.core.wal.Timeline;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -190,6 +192,7 @@ public final class ClusterBuilder {
             state.failovers(),
             state.crashes(),
             state.configuration(),
+            state.pauses(),
             state.history(),
             state.revision());
     return this;
@@ -398,5 +401,26 @@ public final class ClusterBuilder {
 
   public NodeId lastPrimary() {
     return state.primaryEpochs().getLast().primary();
+  }
+
+  /** Pauses the cluster, and all agents confirm it. */
+  public ClusterBuilder paused() {
+    return paused(Optional.empty());
+  }
+
+  public ClusterBuilder paused(String name) {
+    return paused(Optional.of(Texts.node(name)));
+  }
+
+  private ClusterBuilder paused(Optional<NodeId> node) {
+    apply(
+        new ReplicatedCommand.BeginPause(
+            node, new Pauses.Pause("an operator", "", 0, OptionalLong.empty())));
+    state.nodes().ids().forEach(id -> promised(id.name()));
+    return this;
+  }
+
+  public ClusterBuilder resumed() {
+    return apply(new ReplicatedCommand.ResumeCluster(Optional.empty()));
   }
 }

@@ -25,7 +25,6 @@ public final class Policies {
         required,
         usual.asyncFallback(),
         usual.lossBoundBytes(),
-        usual.automation(),
         times,
         usual.lease(),
         usual.budget(),

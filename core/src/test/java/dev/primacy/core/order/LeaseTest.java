@@ -198,4 +198,19 @@ final class LeaseTest {
 
     assertThat(agent.afterMillis(5000).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
   }
+
+  @Test
+  void aPausedPrimaryOutlivesItsLeaseAndResumesOnlyWithANewOne() {
+    SteppedAgent agent =
+        agent(remembering(LEAD))
+            .leased(0, 5000)
+            .ordered(2, 5, 50, new Goal.Paused(Goal.Paused.Serving.WRITES));
+    assertThat(agent.step(ASYNC_PRIMARY)).isEqualTo("remembers Paused");
+    assertThat(agent.holdsLease()).isFalse();
+
+    assertThat(agent.afterMillis(60_000).ordered(2, 5, 51, LEAD).step(ASYNC_PRIMARY))
+        .isEqualTo("rests: PAUSED");
+    assertThat(agent.leased(0, 5000).step(ASYNC_PRIMARY)).isEqualTo("remembers BePrimary");
+    assertThat(agent.step(ASYNC_PRIMARY)).isEqualTo("rests: AS_ORDERED");
+  }
 }

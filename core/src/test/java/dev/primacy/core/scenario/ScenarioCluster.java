@@ -297,6 +297,10 @@ final class ScenarioCluster {
           "GrantSyncStandby " + after.nodes().grantOf(node).orElseThrow();
       case ReplicatedCommand.OrderRebuild(var node, var reason) ->
           "OrderRebuild " + node + ", " + reason;
+      case ReplicatedCommand.BeginPause _,
+          ReplicatedCommand.ResumeNode _,
+          ReplicatedCommand.ResumeCluster _ ->
+          command.getClass().getSimpleName();
       case ReplicatedCommand.ResumeFailovers _ -> "ResumeFailovers";
       case ReplicatedCommand.ChangeConfiguration _ -> "ChangeConfiguration";
       case ReplicatedCommand.RemoveNode(var node) -> "RemoveNode " + node;

@@ -142,6 +142,7 @@ final class ScenarioNode {
           "lead on timeline %s by %s".formatted(lead.timeline(), lead.rule());
       case Goal.BeStandby beStandby -> "stand as " + beStandby.grant();
       case Goal.Detached _ -> "be detached";
+      case Goal.Paused _ -> "pause";
       case Goal.PromiseOnly _ -> "only promise";
       case Goal.PrepareSwitchover _ -> "prepare to go";
       case Goal.StopPrimary _ -> "retire";

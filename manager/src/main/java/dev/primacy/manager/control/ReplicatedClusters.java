@@ -93,6 +93,34 @@ public final class ReplicatedClusters {
                 .toException());
   }
 
+  /** Refuses a request that would change a server of a paused cluster. */
+  public static void requireNoPause(ClusterState state) {
+    if (state.isPaused()) {
+      throw Refusal.of(
+              Reason.NOT_READY,
+              "%s is paused, so nothing was done; first: primacy resume %s"
+                  .formatted(state.id(), state.id()))
+          .toException();
+    }
+  }
+
+  /** Refuses a request that would change a paused node. */
+  public static void requireNoPause(ClusterState state, NodeId node) {
+    requireNoPause(state);
+    if (state.pauses().names(node)) {
+      throw Refusal.of(
+              Reason.NOT_READY,
+              "%s is paused, so nothing was done; first: primacy resume %s --node %s"
+                  .formatted(node, state.id(), node))
+          .toException();
+    }
+  }
+
+  /** Returns the node; empty if the name is. */
+  public static Optional<NodeId> optionalNode(ClusterState state, String name) {
+    return name.isEmpty() ? Optional.empty() : Optional.of(node(state, name));
+  }
+
   public static NodeId node(ClusterState state, String name) {
     return Optional.of(name)
         .filter(Names::isName)
@@ -113,6 +141,9 @@ public final class ReplicatedClusters {
    * @throws ChangedMeanwhileException if the cluster is no longer in the state {@code seen}
    */
   public long change(ClusterState seen, ReplicatedCommand command) {
+    if (seen.pauses().forbids(command)) {
+      requireNoPause(seen);
+    }
     Applied<Outcome> applied = commit(new Change.InCluster(seen.id(), seen.revision(), command));
     if (applied.result() != Outcome.DONE) {
       throw new ChangedMeanwhileException();

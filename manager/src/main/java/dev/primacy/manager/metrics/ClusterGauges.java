@@ -8,6 +8,7 @@ import static dev.primacy.metrics.ManagerMetric.CLUSTER_EXPECTED_WRITE_GAP;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_FAILOVERS_LEFT;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_FAILOVER_POSSIBLE;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_LAST_CONFIRMED;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_PAUSED;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_PHASE;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_POLICY_REQUIRED;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_PRIMARY_UP;
@@ -17,7 +18,10 @@ import static dev.primacy.metrics.ManagerMetric.CLUSTER_SYNC_STANDBYS;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_SYNC_STANDBYS_STREAMING;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_VERDICT;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_WAITING;
+import static dev.primacy.metrics.ManagerMetric.PAUSE_END;
+import static dev.primacy.metrics.ManagerMetric.PAUSE_START;
 
+import dev.primacy.api.v1.Pause;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ClusterTopology;
@@ -34,6 +38,7 @@ import dev.primacy.core.view.StalledCommits;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.PauseMapper;
 import dev.primacy.wire.WriteGapEstimate;
 import java.util.Map;
 import java.util.Optional;
@@ -83,6 +88,18 @@ final class ClusterGauges {
       addDurability(page, view, state.primaryEpochs().getLast());
     }
     addLastConfirmed(page, state);
+    addPauses(page, state);
+  }
+
+  private static void addPauses(GaugeReadings page, ClusterState state) {
+    String cluster = state.id().name();
+    page.set(CLUSTER_PAUSED, state.isPaused(), cluster);
+    for (Pause pause : PauseMapper.write(state.pauses())) {
+      page.set(PAUSE_START, pause.getSinceMillis() / MILLIS, cluster, pause.getNode());
+      if (pause.hasUntilMillis()) {
+        page.set(PAUSE_END, pause.getUntilMillis() / MILLIS, cluster, pause.getNode());
+      }
+    }
   }
 
   private static void addDurability(

@@ -32,6 +32,7 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
     ClusterState state = view.state();
     NodeId confirmed = ReplicatedClusters.primary(state);
     NodeId to = ReplicatedClusters.node(state, request.getTo());
+    ReplicatedClusters.requireNoPause(state, to);
     if (to.equals(confirmed) && state.operation() instanceof Operation.Steady) {
       return FailoverResponse.newBuilder().setFrom(to.name()).setTo(to.name()).build();
     }

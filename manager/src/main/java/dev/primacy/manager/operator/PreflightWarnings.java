@@ -252,7 +252,8 @@ final class PreflightWarnings {
 
   private static boolean isExcluded(ClusterView view, NodeId id) {
     return view.state().nodes().find(id).orElseThrow().settings().promotion()
-        == PromotionPriority.MUST_NOT;
+            == PromotionPriority.MUST_NOT
+        || view.state().pauses().names(id);
   }
 
   private static ServerInventory inventory(Inspected node) {

@@ -21,6 +21,7 @@ record ReinitHandler(ReplicatedClusters clusters) {
     ClusterView view = clusters.view(request.getCluster());
     ClusterState state = view.state();
     NodeId node = ReplicatedClusters.node(state, request.getNode());
+    ReplicatedClusters.requireNoPause(state, node);
     if (state.nodes().find(node).flatMap(Node::rebuild).isPresent()) {
       return ReinitNodeResponse.newBuilder().setUnderWay(true).build();
     }

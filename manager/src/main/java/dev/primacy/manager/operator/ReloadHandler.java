@@ -15,6 +15,7 @@ record ReloadHandler(ReplicatedClusters clusters, AgentStreams agents) {
 
   ReloadResponse handle(ReloadRequest request) {
     ClusterState state = clusters.view(request.getCluster()).state();
+    ReplicatedClusters.requireNoPause(state);
     List<NodeId> nodes =
         request.getNode().isEmpty()
             ? state.nodes().ids()

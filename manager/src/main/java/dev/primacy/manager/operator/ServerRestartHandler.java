@@ -23,6 +23,7 @@ record ServerRestartHandler(ReplicatedClusters clusters, AgentStreams agents) {
     ClusterView view = clusters.view(request.getCluster());
     ClusterState state = view.state();
     NodeId node = ReplicatedClusters.node(state, request.getNode());
+    ReplicatedClusters.requireNoPause(state, node);
     if (!(state.operation() instanceof Operation.Steady)) {
       return RestartServerResponse.newBuilder()
           .addObstacles("a failover or switchover is in progress")

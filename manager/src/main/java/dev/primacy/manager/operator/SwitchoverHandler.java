@@ -71,6 +71,7 @@ final class SwitchoverHandler {
     ClusterView view = clusters.view(request.getCluster());
     ClusterState state = view.state();
     ClusterId cluster = state.id();
+    ReplicatedClusters.requireNoPause(state);
     NodeId from = ReplicatedClusters.primary(state);
     if (!request.getFrom().isEmpty() && !request.getFrom().equals(from.name())) {
       return answer(from, from, List.of(), 0).build();
@@ -130,7 +131,8 @@ final class SwitchoverHandler {
 
   private static boolean isExcluded(ClusterView view, NodeId id) {
     return view.state().nodes().find(id).orElseThrow().settings().promotion()
-        == PromotionPriority.MUST_NOT;
+            == PromotionPriority.MUST_NOT
+        || view.state().pauses().names(id);
   }
 
   /** Returns the node to which a switchover in progress moves the primary. */

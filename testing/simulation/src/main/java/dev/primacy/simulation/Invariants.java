@@ -72,6 +72,7 @@ public final class Invariants {
         new OrdersAreObeyedInOrder(),
         new PromisesAreDurableFirst(),
         new OperationsEnd(),
+        new SimulatedPauses.PausesHold(),
         new SameViewSameDecision(),
         new NothingReadVanishes(),
         new TimelinesAreUnique(),
@@ -377,6 +378,9 @@ public final class Invariants {
             ReplicatedCommand.GrantSyncStandby _,
             ReplicatedCommand.OrderRebuild _,
             ReplicatedCommand.RemoveNode _,
+            ReplicatedCommand.BeginPause _,
+            ReplicatedCommand.ResumeNode _,
+            ReplicatedCommand.ResumeCluster _,
             ReplicatedCommand.ResumeFailovers _ -> {}
       }
     }

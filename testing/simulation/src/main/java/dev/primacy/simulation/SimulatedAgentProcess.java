@@ -77,7 +77,7 @@ final class SimulatedAgentProcess {
   }
 
   void start() {
-    lease.keep(agent.leaseFile());
+    lease.keep(agent.leaseFile().filter(_ -> !memory().isPaused()));
     take(new AgentEvent.TimePassed());
   }
 

@@ -9,6 +9,7 @@ import dev.primacy.simulation.scenario.Scenario;
 import dev.primacy.simulation.search.RunStatistics;
 import dev.primacy.simulation.search.SimulationResult;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -22,6 +23,7 @@ public final class Simulation {
 
   private final Scenario scenario;
   private final World world;
+  private Optional<SimulatedPauses> pauses = Optional.empty();
 
   private Simulation(Scenario scenario, int traced) {
     this.scenario = scenario;
@@ -36,6 +38,19 @@ public final class Simulation {
         : result;
   }
 
+  /** Like {@link #run(Scenario)}, but an operator also pauses and resumes among the faults. */
+  public static SimulationResult runWithPauses(Scenario scenario) {
+    SimulationResult result = new Simulation(scenario, 0).withPauses().run();
+    return result instanceof SimulationResult.Failed
+        ? new Simulation(scenario, TRACED).withPauses().run()
+        : result;
+  }
+
+  private Simulation withPauses() {
+    pauses = Optional.of(new SimulatedPauses(world));
+    return this;
+  }
+
   /** Runs a scenario without a trace. */
   public static SimulationResult tryOut(Scenario scenario) {
     return new Simulation(scenario, 0).run();
@@ -46,8 +61,10 @@ public final class Simulation {
       world.start();
       until(scenario.setUp(), true);
       world.faultScheduler().startFaults();
+      pauses.ifPresent(SimulatedPauses::start);
       until(scenario.safety(), false);
       world.faultScheduler().calm();
+      pauses.ifPresent(SimulatedPauses::end);
       world.trace().say(() -> "calm");
       return scenario.liveness() == 0 ? new SimulationResult.Passed(numbers()) : comeToRest();
     } catch (InvariantViolation broken) {

@@ -102,6 +102,9 @@ final class SimulationHistory {
           ReplicatedCommand.GrantSyncStandby _,
           ReplicatedCommand.OrderRebuild _,
           ReplicatedCommand.RemoveNode _,
+          ReplicatedCommand.BeginPause _,
+          ReplicatedCommand.ResumeNode _,
+          ReplicatedCommand.ResumeCluster _,
           ReplicatedCommand.ResumeFailovers _ -> {}
     }
   }

@@ -64,8 +64,9 @@ final class UnavoidableOutageCheck {
 
   private boolean isBeyondProof(PrimaryEpoch primaryEpoch) {
     return !isEvidenceFor(primaryEpoch.primary(), primaryEpoch.grant())
-        && primaryEpoch.rulesToProve(world.raft().state().primaryEpochs()).stream()
-            .anyMatch(this::isBeyondProof);
+        && (world.raft().state().pauses().leavesInDoubt(primaryEpoch)
+            || primaryEpoch.rulesToProve(world.raft().state().primaryEpochs()).stream()
+                .anyMatch(this::isBeyondProof));
   }
 
   private boolean isBeyondProof(LoggedDurabilityRule logged) {

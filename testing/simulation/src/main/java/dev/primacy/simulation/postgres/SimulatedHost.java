@@ -419,6 +419,16 @@ public final class SimulatedHost {
       }
     }
 
+    /** Lets a primary acknowledge commits without a standby. */
+    public void clearStandbyNames() {
+      running()
+          .filter(i -> !i.isFrozen() && !i.isRecovering())
+          .ifPresent(server -> {
+            server.disk().names = SimulatedSyncStandbyNames.EMPTY;
+            server.reload();
+          });
+    }
+
     /** Stops the server in fast mode. */
     public void stop() {
       running()

@@ -2,7 +2,6 @@ package dev.primacy.simulation.scenario;
 
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.cluster.Policy.Automation;
 import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.safeguard.Safeguards;
@@ -355,7 +354,6 @@ public final class ScenarioDraft {
             Math.min(nodes - 1, required),
             degrade,
             lossBound,
-            Automation.AUTOMATIC,
             times,
             lease,
             budget,

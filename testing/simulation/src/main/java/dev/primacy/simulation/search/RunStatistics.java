@@ -52,6 +52,9 @@ public final class RunStatistics {
           ReplicatedCommand.ChangeRule _,
           ReplicatedCommand.GrantSyncStandby _,
           ReplicatedCommand.RemoveNode _,
+          ReplicatedCommand.BeginPause _,
+          ReplicatedCommand.ResumeNode _,
+          ReplicatedCommand.ResumeCluster _,
           ReplicatedCommand.ResumeFailovers _ -> {}
     }
   }

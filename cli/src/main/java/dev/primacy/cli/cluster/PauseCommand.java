@@ -1,0 +1,175 @@
+package dev.primacy.cli.cluster;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Pause;
+import dev.primacy.api.v1.PauseRequest;
+import dev.primacy.api.v1.PauseResponse;
+import dev.primacy.api.v1.Phase;
+import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.FormattedCommand;
+import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
+import dev.primacy.cli.output.PauseText;
+import dev.primacy.core.units.Units;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.operatorclient.ManagerClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * The {@code pause} command: lets Primacy only observe a cluster, or takes one node out of service.
+ */
+@Command(
+    name = "pause",
+    description = {
+      "Lets Primacy only observe a cluster or a node, for work by hand.",
+      "Nothing is started, stopped, promoted or repaired there until: primacy resume",
+      "Repeat the command to change the end of the pause."
+    })
+public final class PauseCommand extends FormattedCommand {
+  private static final int SECONDS_FOR_SWITCHOVER = 120;
+
+  @Mixin private final ClusterParameter cluster = new ClusterParameter();
+
+  @Option(
+      names = "--node",
+      paramLabel = "NODE",
+      description = "Pause only this node. If it is the primary, a switchover comes first.")
+  private @Nullable String node;
+
+  @Option(
+      names = "--for",
+      paramLabel = "TIME",
+      description = "Resume after this time, such as 2h, if that is safe then. Default: never.")
+  private @Nullable String length;
+
+  @Option(names = "--reason", paramLabel = "TEXT", description = "Why, for status and history.")
+  private String reason = "";
+
+  @Option(
+      names = "--now",
+      description =
+          "Halt a failover or switchover instead of waiting for it. There may be no primary then.")
+  private boolean now;
+
+  @Option(
+      names = "--wait",
+      paramLabel = "SECONDS",
+      defaultValue = "30",
+      description =
+          "How long to wait for a running operation, and then for the agents. Default: ${DEFAULT-VALUE}.")
+  private int wait;
+
+  PauseCommand(CommandContext context) {
+    super(context);
+  }
+
+  @Override
+  public void checkArguments() {
+    if (length != null && millis() == 0) {
+      throw new CommandFailure(Exit.USAGE, "--for needs a time above 0, such as 30min or 2h");
+    }
+    if (node != null && (node.isEmpty() || now)) {
+      throw new CommandFailure(Exit.USAGE, "--node needs a name, and does not go with --now");
+    }
+  }
+
+  private long millis() {
+    return Optional.ofNullable(length).flatMap(Units::parseTime).orElse(Duration.ZERO).toMillis();
+  }
+
+  @Override
+  public void run(ManagerClient managers) {
+    String name = cluster.nameFrom(managers);
+    PauseRequest request =
+        PauseRequest.newBuilder()
+            .setCluster(name)
+            .setNode(node == null ? "" : node)
+            .setForMillis(millis())
+            .setReason(reason)
+            .setNow(now)
+            .setRequestedBy(System.getProperty("user.name", "unknown"))
+            .build();
+    AwaitedStatus status = new AwaitedStatus(managers, name, Duration.ofSeconds(wait));
+    ClusterStatus before = status.now();
+    if (!isReady(before)) {
+      context.say("waiting for up to %d s until the running operation has ended".formatted(wait));
+      before = status.until(this::isReady);
+    }
+    if (before.getPrimary().equals(node)) {
+      var _ = managers.query(o -> o.pause(request.toBuilder().setDryRun(true).build()));
+      movePrimaryAway(status, before.getPrimary());
+    }
+    PauseResponse answer = managers.change(o -> o.pause(request));
+    ClusterStatus after = awaitAgents(status, answer.getPause());
+    print(answer, () -> PauseText.of(name, answer.getPause()));
+    if (answer.getLowersDurability()) {
+      context.say("warning: commits now wait for fewer standbys, as synchronous.fallback allows");
+    }
+    if (node != null && !after.getFailoverPossible()) {
+      context.say(
+          "warning: if the host of %s fails now, writes stop until it is back or %s is resumed"
+              .formatted(after.getPrimary(), node));
+    }
+  }
+
+  private boolean isReady(ClusterStatus status) {
+    return now || PauseText.isPaused(status) || status.getPhase() == Phase.PHASE_STEADY;
+  }
+
+  private void movePrimaryAway(AwaitedStatus status, String primary) {
+    context.say(primary + " is the primary, so a switchover comes first");
+    SwitchoverResponse begun =
+        new SwitchoverRequests(status.managers(), status.cluster(), primary, "")
+            .send(status.limit());
+    if (begun.getOperation() != 0) {
+      var _ =
+          new RequestedOperation(status.managers(), status.cluster(), begun.getOperation())
+              .outcome(Math.max(wait, SECONDS_FOR_SWITCHOVER));
+    }
+    String next = status.now().getPrimary();
+    if (next.equals(primary)) {
+      SwitchoverRequests.obstacles(begun).forEach(obstacle -> context.say(obstacle.getFound()));
+      throw new CommandFailure(
+          Exit.FAILED,
+          "nothing was paused, because the switchover from %s failed; see: primacy history"
+              .formatted(primary));
+    }
+    context.say(next + " is primary now");
+    // The pause would leave the old primary stopped, and it would fall behind.
+    var _ =
+        status.until(s ->
+            s.getNodesList().stream()
+                .anyMatch(n -> n.getName().equals(primary) && n.getState().equals("streaming")));
+  }
+
+  private static ClusterStatus awaitAgents(AwaitedStatus status, Pause pause) {
+    ClusterStatus last =
+        status.until(
+            s -> s.getPausesList().contains(pause) && PauseText.unconfirmed(s, pause).isEmpty());
+    if (last.getPausesList().stream().noneMatch(p -> p.getNode().equals(pause.getNode()))) {
+      throw new CommandFailure(
+          Exit.FAILED, "the pause has ended already; to see why: primacy history");
+    }
+    if (last.getDurability().getSyncStandbysList().contains(pause.getNode())) {
+      throw new CommandFailure(
+          Exit.STILL_RUNNING,
+          "do not stop %s yet: commits still need it, so its pause begins only when another standby has caught up. To cancel it: %s"
+              .formatted(pause.getNode(), PauseText.resume(status.cluster(), pause)));
+    }
+    List<String> missing = PauseText.unconfirmed(last, pause);
+    if (!missing.isEmpty()) {
+      throw new CommandFailure(
+          Exit.STILL_RUNNING,
+          "the pause is recorded, but not confirmed by: %s. Until an agent hears a manager, it may still start or stop its PostgreSQL; see: primacy status"
+              .formatted(String.join(" ", missing)));
+    }
+    return last;
+  }
+}

@@ -1,0 +1,50 @@
+package dev.primacy.core.preflight;
+
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.view.ClusterView;
+
+/** What happens to writes if one node is paused. For the primary, that is after a switchover. */
+public enum NodePausePreflight {
+  /** Commits wait for as many standbys as before. */
+  WRITES_CONTINUE,
+  /** Commits wait for fewer standbys, which the policy allows. */
+  DURABILITY_FALLS,
+  WRITES_STOP;
+
+  public static NodePausePreflight of(ClusterView view, NodeId node) {
+    ClusterState state = view.state();
+    PrimaryEpoch last = state.primaryEpochs().getLast();
+    DurabilityRule rule = last.newestRule().rule();
+    boolean isPrimary = last.primary().equals(node);
+    if (state.nodes().ids().stream().allMatch(n -> n.equals(node) || state.pauses().names(n))) {
+      return WRITES_STOP;
+    }
+    long others =
+        rule.syncStandbys().stream()
+            .filter(a -> !a.node().equals(node) && !state.pauses().names(a.node()))
+            .flatMap(
+                a -> view.runningPrimary().flatMap(p -> p.walsender(a.applicationName())).stream())
+            .filter(ObservedServer.Walsender::streaming)
+            .count();
+    boolean enough =
+        isPrimary
+            ? rule.isAsync() || others > rule.required()
+            : !rule.names(node) || others >= rule.required();
+    if (enough) {
+      return WRITES_CONTINUE;
+    }
+    return allowsFallback(state) ? DURABILITY_FALLS : WRITES_STOP;
+  }
+
+  /**
+   * Whether commits may ever wait for fewer standbys. Paused nodes count, so a pause never changes
+   * the answer.
+   */
+  public static boolean allowsFallback(ClusterState state) {
+    return state.policy().fallbackAfter(state.nodes().size() - 1).isPresent();
+  }
+}

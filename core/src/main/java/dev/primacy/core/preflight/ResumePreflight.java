@@ -1,0 +1,218 @@
+package dev.primacy.core.preflight;
+
+import dev.primacy.core.candidate.OperatorEvidence;
+import dev.primacy.core.cluster.Node;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.cluster.ReplicatedCommand.ResumeCluster.PromotedByHand;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Finds out what was done to the nodes during a pause, and whether it can end without a loss.
+ * Afterwards every node must follow the primary, so WAL that the primary lacks would be removed.
+ *
+ * @param node the node whose pause ends; empty for the pause of the cluster
+ * @param wantedPrimary a node that the operator has promoted by hand, and wants to keep as primary
+ * @param givenUp the nodes on which the operator gives up whatever the primary lacks
+ */
+public record ResumePreflight(
+    ClusterView view, Optional<NodeId> node, Optional<NodeId> wantedPrimary, List<NodeId> givenUp) {
+
+  /** What was found on one node. */
+  public enum Finding {
+    PRIMARY_RUNS(true),
+    /** Its {@code synchronous_standby_names} was changed. */
+    PRIMARY_WITH_OTHER_RULE(true),
+    PRIMARY_ADOPTED(true),
+    /** It is stopped, or runs as a standby. */
+    PRIMARY_STOPPED(true),
+    STANDBY_RUNS(true),
+    STANDBY_STOPPED(true),
+    /** It has no data, or their replacement was ordered before the pause. */
+    TO_BE_REBUILT(true),
+    AGENT_SILENT(false),
+    SERVER_SILENT(false),
+    OTHER_PRIMARY(false),
+    /** It holds WAL that the primary lacks. */
+    OWN_WAL(false),
+    /** It may hold WAL that the wanted primary lacks. */
+    WAL_END_UNKNOWN(false),
+    DATA_REPLACED(false),
+    FOREIGN_DATA(false),
+    /** It is the wanted primary, but does not run as one. */
+    NOT_PROMOTED(false),
+    /** The old primary answers, but its agent does not. Nothing would stop it. */
+    OLD_PRIMARY_UNCONTROLLED(false);
+
+    private final boolean safe;
+
+    Finding(boolean safe) {
+      this.safe = safe;
+    }
+
+    public boolean isSafe() {
+      return safe;
+    }
+  }
+
+  public ResumePreflight {
+    givenUp = List.copyOf(givenUp);
+  }
+
+  /** Returns the nodes whose agents act again after this pause. */
+  public List<NodeId> nodes() {
+    return view.state().nodes().ids().stream()
+        .filter(id ->
+            node.isPresent()
+                ? node.get().equals(id)
+                : id.equals(primary()) || !view.state().isOutOfService(id))
+        .toList();
+  }
+
+  /** Returns the node whose WAL counts. */
+  public NodeId primary() {
+    return wantedPrimary.orElse(last().primary());
+  }
+
+  /** Returns the command that ends the pause; empty if that is not safe. */
+  public Optional<ReplicatedCommand> command() {
+    if (!nodes().stream().allMatch(this::passes)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        node.isPresent()
+            ? new ReplicatedCommand.ResumeNode(node.get())
+            : new ReplicatedCommand.ResumeCluster(promotedByHand()));
+  }
+
+  public boolean passes(NodeId id) {
+    Finding finding = finding(id);
+    return finding.isSafe()
+        || (givenUp.contains(id)
+            && wantedPrimary.filter(id::equals).isEmpty()
+            && finding != Finding.FOREIGN_DATA
+            && finding != Finding.OLD_PRIMARY_UNCONTROLLED);
+  }
+
+  public Finding finding(NodeId id) {
+    if (node.isPresent() && !view.state().isOutOfService(id)) {
+      return Finding.STANDBY_RUNS; // its agent has never let go of it
+    }
+    Optional<AgentReport> report = view.observations(id).fresh(view.now(), view.times().silent());
+    if (report.filter(view::isForeign).isPresent()) {
+      return Finding.FOREIGN_DATA;
+    }
+    if (report.isPresent() && view.report(id).isEmpty()) {
+      return Finding.DATA_REPLACED;
+    }
+    // An agent observes its server after it has saved an order. So this report is newer than the
+    // last change of the record.
+    if (report.filter(r -> r.memory().accepted().index() >= view.state().revision()).isPresent()) {
+      return ofData(report.get());
+    }
+    boolean isReplaced = id.equals(last().primary()) && !id.equals(primary());
+    return isReplaced && OperatorEvidence.isSeenAlive(view, id)
+        ? Finding.OLD_PRIMARY_UNCONTROLLED
+        : Finding.AGENT_SILENT;
+  }
+
+  private Finding ofData(AgentReport report) {
+    boolean isPrimary = report.node().equals(primary());
+    boolean isEmpty =
+        report.server() instanceof ObservedServer.Absent && report.facts().token().isEmpty();
+    if (!isPrimary && (isEmpty || isBeingRebuilt(report))) {
+      // The old primary may have held commits that the wanted one lacks.
+      return report.node().equals(last().primary()) ? Finding.DATA_REPLACED : Finding.TO_BE_REBUILT;
+    }
+    if (isEmpty
+        || !report.memory().owns(report.facts().token().orElse(0))
+        || (isPrimary
+            && promotedByHand().isEmpty()
+            && !report.memory().isEvidenceFor(last().grant()))) {
+      return Finding.DATA_REPLACED;
+    }
+    return switch (report.server()) {
+      case ObservedServer.Unusable _ -> Finding.DATA_REPLACED;
+      case ObservedServer.Absent _ -> Finding.OWN_WAL; // started without standby.signal
+      case ObservedServer.Unresponsive _ -> Finding.SERVER_SILENT;
+      case ObservedServer.Primary server -> isPrimary ? ofPrimary(server) : Finding.OTHER_PRIMARY;
+      case ObservedServer.Standby s ->
+          ofWal(report, Optional.of(s.end()), s.settled() || s.receiving() || s.lacksWal());
+      case ObservedServer.Down(boolean attached, var end) ->
+          attached ? Finding.SERVER_SILENT : ofWal(report, end, end.isPresent());
+    };
+  }
+
+  private boolean isBeingRebuilt(AgentReport report) {
+    return !ClusterView.isRunning(report.server())
+        && wantedPrimary.isEmpty()
+        && view.state().nodes().find(report.node()).flatMap(Node::rebuild).isPresent();
+  }
+
+  private Finding ofPrimary(ObservedServer.Primary server) {
+    if (promotedByHand().isPresent()) {
+      return Finding.PRIMARY_ADOPTED;
+    }
+    if (!server.lineage().current().equals(last().timeline())) {
+      return Finding.OTHER_PRIMARY;
+    }
+    return server.standbyNames().equals(last().newestRule().rule().standbyNames())
+        ? Finding.PRIMARY_RUNS
+        : Finding.PRIMARY_WITH_OTHER_RULE;
+  }
+
+  private Finding ofWal(AgentReport report, Optional<Position> end, boolean isEndKnown) {
+    NodeId id = report.node();
+    if (wantedPrimary.filter(id::equals).isPresent()) {
+      return Finding.NOT_PROMOTED;
+    }
+    Optional<Position> seen = view.observations(id).furthest();
+    Optional<Position> stored = report.facts().storedTimeline().map(t -> new Position(t, Lsn.ZERO));
+    if (!Stream.of(end, seen, stored).flatMap(Optional::stream).allMatch(this::isKept)) {
+      return Finding.OWN_WAL;
+    }
+    boolean runs = report.server() instanceof ObservedServer.Standby;
+    if (id.equals(primary())) {
+      boolean isOlder = !runs && end.isPresent() && seen.filter(end.get()::isBefore).isPresent();
+      return isOlder ? Finding.DATA_REPLACED : Finding.PRIMARY_STOPPED;
+    }
+    if (promotedByHand().isPresent() && !isEndKnown) {
+      return Finding.WAL_END_UNKNOWN;
+    }
+    return runs ? Finding.STANDBY_RUNS : Finding.STANDBY_STOPPED;
+  }
+
+  /**
+   * Whether WAL that ends here loses nothing by following the primary. A node that has missed a
+   * failover may have more of an old timeline, which that failover has already left behind.
+   */
+  private boolean isKept(Position end) {
+    Lineage kept = promotedByHand().map(PromotedByHand::lineage).orElse(last().writtenLineage());
+    return kept.contains(node.isPresent() ? new Position(end.timeline(), Lsn.ZERO) : end);
+  }
+
+  private Optional<PromotedByHand> promotedByHand() {
+    return wantedPrimary
+        .flatMap(view::report)
+        .flatMap(r ->
+            r.server() instanceof ObservedServer.Primary p
+                    && !(r.node().equals(last().primary())
+                        && p.lineage().current().equals(last().timeline()))
+                ? Optional.of(
+                    new PromotedByHand(r.node(), view.nextEpoch(), p.lineage(), p.flushed()))
+                : Optional.empty());
+  }
+
+  private PrimaryEpoch last() {
+    return view.state().primaryEpochs().getLast();
+  }
+}

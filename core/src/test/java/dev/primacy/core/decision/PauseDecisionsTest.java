@@ -1,0 +1,128 @@
+package dev.primacy.core.decision;
+
+import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.Texts.node;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.primacy.core.candidate.CandidateProof;
+import dev.primacy.core.cluster.ClusterTopology;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.control.TopologyBuilder;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LeaseTerms;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.preflight.NodePausePreflight;
+import dev.primacy.core.view.NoActionReason;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What the managers decide during a pause, and right after it. */
+final class PauseDecisionsTest {
+  private static final ObservedServer DOWN = new ObservedServer.Down(false);
+
+  private static ClusterBuilder three() {
+    return aCluster().withPrimary("a").withStandby("b").withStandby("c");
+  }
+
+  private static Decision decide(ClusterBuilder cluster) {
+    return DecisionMaker.decide(cluster.view());
+  }
+
+  private static ClusterBuilder step(ClusterBuilder cluster) {
+    return cluster.apply(((Decision.Commit) decide(cluster)).command());
+  }
+
+  private static ClusterBuilder failingOver(ClusterBuilder cluster) {
+    return cluster
+        .begin()
+        .sees("a", DOWN)
+        .promised("a")
+        .candidate("b", "1:100")
+        .candidate("c", "1:100");
+  }
+
+  @Test
+  void aCrashedPrimaryIsNotReplaced() {
+    ClusterBuilder cluster = three().paused().sees("a", DOWN).given(v -> v.judged(Verdict.CRASHED));
+    assertThat(decide(cluster)).isEqualTo(new Decision.Hold(NoActionReason.PAUSED));
+    assertThatThrownBy(cluster::begin).hasMessageContaining("does not fit");
+  }
+
+  @Test
+  void standbysProveNothingUntilTheRuleIsProvenAgain() {
+    assertThat(decide(failingOver(three().paused().resumed())))
+        .isEqualTo(new Decision.Hold(NoActionReason.CANDIDATES_INCOMPLETE));
+    assertThat(decide(failingOver(step(three().paused().resumed().loaded(100)))))
+        .isInstanceOf(Decision.Commit.class);
+  }
+
+  @Test
+  void thePromiseOfAPausedAgentIsNoFence() {
+    ClusterBuilder cluster =
+        failingOver(three().paused().resumed())
+            .memory("a", m -> m.goal(new Goal.Paused(Goal.Paused.Serving.WRITES)));
+    assertThat(decide(cluster)).isEqualTo(new Decision.Hold(NoActionReason.OLD_PRIMARY_NOT_FENCED));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLeaseIsNoFenceIfItsAgentMayBePaused(boolean wasPaused) {
+    ClusterBuilder cluster =
+        aCluster(Policy.ASYNC.withLease(LeaseTerms.DEFAULT)).withPrimary("a").withStandby("b");
+    (wasPaused ? cluster.paused().resumed() : cluster)
+        .begin()
+        .silent("a", 60_000)
+        .given(v -> v.leaseEndsIn("a", -1));
+    assertThat(new CandidateProof(cluster.view(), List.of()).fences(Optional.empty()).isEmpty())
+        .isEqualTo(wasPaused);
+  }
+
+  @Test
+  void aSwitchoverThatIsOnlyPreparedIsCancelled() {
+    ClusterBuilder cluster =
+        three()
+            .apply(
+                new ReplicatedCommand.PrepareSwitchover(new Switchover(node("a"), node("b"), "")));
+    assertThat(cluster.paused().state().operation()).isEqualTo(new Operation.Steady());
+  }
+
+  @Test
+  void aPausedNodeWorksUntilNoRuleNamesIt() {
+    ClusterBuilder cluster = step(three().paused("c"));
+    assertThat(NodeGoals.of(cluster.view(), node("c"))).containsInstanceOf(Goal.BeStandby.class);
+    assertThat(TopologyBuilder.of(cluster.view()).nodes())
+        .extracting(ClusterTopology.Member::readable)
+        .containsExactly(true, true, false);
+
+    step(cluster.loaded(100));
+    assertThat(NodeGoals.of(cluster.view(), node("c")))
+        .contains(new Goal.Paused(Goal.Paused.Serving.NOTHING));
+    assertThat(decide(cluster.sees("c", new ObservedServer.Absent())))
+        .isInstanceOf(Decision.Hold.class);
+    assertThat(NodePausePreflight.of(cluster.view(), node("b")))
+        .isEqualTo(NodePausePreflight.WRITES_STOP);
+
+    failingOver(cluster).candidate("a", "1:90").candidate("c", "1:110");
+    assertThat(step(cluster).state().primary()).contains(node("b"));
+  }
+
+  @Test
+  void commitsDoNotWaitForTheOnlyStandbyIfThePolicyHasAFallback() {
+    ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
+    assertThat(NodePausePreflight.of(cluster.view(), node("b")))
+        .isEqualTo(NodePausePreflight.DURABILITY_FALLS);
+    assertThat(decide(cluster.paused("b")))
+        .isEqualTo(
+            new Decision.Commit(new ReplicatedCommand.ChangeRule(DurabilityRule.NONE_REQUIRED)));
+  }
+}

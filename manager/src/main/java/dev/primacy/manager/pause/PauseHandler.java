@@ -1,0 +1,101 @@
+package dev.primacy.manager.pause;
+
+import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.PauseRequest;
+import dev.primacy.api.v1.PauseResponse;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Pauses;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.preflight.NodePausePreflight;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.os.WallClock;
+import dev.primacy.wire.PauseMapper;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Handles requests to pause a cluster or one of its nodes. */
+public record PauseHandler(ReplicatedClusters clusters) {
+  private static final Duration LONGEST = Duration.ofDays(365);
+  // The texts travel with each order.
+  private static final int LONGEST_TEXT = 200;
+
+  public PauseResponse handle(PauseRequest request) {
+    ClusterView view = clusters.view(request.getCluster());
+    ClusterState state = view.state();
+    Optional<NodeId> node = ReplicatedClusters.optionalNode(state, request.getNode());
+    Optional<Pauses.Pause> before = state.pauses().of(node);
+    Pauses.Pause pause = pause(request, before);
+    PauseResponse.Builder answer =
+        PauseResponse.newBuilder().setPause(PauseMapper.write(node, pause));
+    if (before.isEmpty()) {
+      requireNoOperation(state, request.getNow() && node.isEmpty());
+      node.ifPresent(id ->
+          answer.setLowersDurability(
+              check(view, id, request.getDryRun()) == NodePausePreflight.DURABILITY_FALLS));
+    }
+    if (!request.getDryRun()) {
+      clusters.change(state, new ReplicatedCommand.BeginPause(node, pause));
+    }
+    return answer.build();
+  }
+
+  private static Pauses.Pause pause(PauseRequest request, Optional<Pauses.Pause> before) {
+    long length = request.getForMillis();
+    if (length < 0 || length > LONGEST.toMillis()) {
+      throw refusal(
+          Refusal.Reason.BAD_MESSAGE,
+          "--for takes at most a year; leave it out for a pause without an end");
+    }
+    if (Math.max(request.getReason().length(), request.getRequestedBy().length()) > LONGEST_TEXT) {
+      throw refusal(
+          Refusal.Reason.BAD_MESSAGE,
+          "the reason may have at most %d characters".formatted(LONGEST_TEXT));
+    }
+    long now = WallClock.millis();
+    return new Pauses.Pause(
+        request.getRequestedBy(),
+        request.getReason().isEmpty()
+            ? before.map(Pauses.Pause::reason).orElse("")
+            : request.getReason(),
+        before.map(Pauses.Pause::sinceMillis).orElse(now),
+        length == 0 ? OptionalLong.empty() : OptionalLong.of(now + length));
+  }
+
+  private static void requireNoOperation(ClusterState state, boolean interrupts) {
+    if (!state.hasHadPrimary()) {
+      throw notReady(state.id() + " has no database yet; to see why: primacy status");
+    }
+    if (!interrupts && !(state.operation() instanceof Operation.Steady)) {
+      throw notReady(
+          "a failover or switchover is under way. If it is stuck, you can halt it, but then there may be no primary: primacy pause %s --now"
+              .formatted(state.id()));
+    }
+  }
+
+  private static NodePausePreflight check(ClusterView view, NodeId node, boolean mayBePrimary) {
+    ClusterState state = view.state();
+    ReplicatedClusters.requireNoPause(state);
+    NodePausePreflight result = NodePausePreflight.of(view, node);
+    if (result == NodePausePreflight.WRITES_STOP) {
+      throw notReady(
+          "without %s, writes would stop, because too few other standbys stream. Start, resume or add one first: primacy status %s"
+              .formatted(node, state.id()));
+    }
+    if (!mayBePrimary && state.primary().filter(node::equals).isPresent()) {
+      throw notReady("%s is the primary; first: primacy switchover %s".formatted(node, state.id()));
+    }
+    return result;
+  }
+
+  private static RuntimeException notReady(String why) {
+    return refusal(Refusal.Reason.NOT_READY, why);
+  }
+
+  private static RuntimeException refusal(Refusal.Reason reason, String why) {
+    return Refusal.of(reason, "nothing was paused: " + why).toException();
+  }
+}

@@ -1,0 +1,106 @@
+package dev.primacy.manager.pause;
+
+import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.ResumeRequest;
+import dev.primacy.api.v1.ResumeResponse;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Pauses;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.preflight.ResumePreflight;
+import dev.primacy.core.preflight.ResumePreflight.Finding;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.os.Deadline;
+import dev.primacy.wire.PauseMapper;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+
+/** Handles requests to end a pause, or the delay of failovers after many in a row. */
+public record ResumeHandler(ReplicatedClusters clusters) {
+  private static final Duration FOR_REPORTS = Duration.ofSeconds(8);
+  private static final Duration INTERVAL = Duration.ofMillis(20);
+
+  public ResumeResponse handle(ResumeRequest request) {
+    ClusterState state = clusters.view(request.getCluster()).state();
+    Optional<NodeId> node = preflight(request).node();
+    if (node.isPresent() && !request.getPrimary().isEmpty()) {
+      throw Refusal.of(
+              Refusal.Reason.BAD_MESSAGE,
+              "nothing was done: --primary is for the pause of a whole cluster, so leave out --node")
+          .toException();
+    }
+    if (node.isPresent() && state.pauses().of(node).isEmpty()) {
+      ReplicatedClusters.requireNoPause(state);
+    }
+    return handle(request, state);
+  }
+
+  /** Ends the pause as it is in {@code state}, and no later one. */
+  ResumeResponse handle(ResumeRequest request, ClusterState state) {
+    Optional<NodeId> node = ReplicatedClusters.optionalNode(state, request.getNode());
+    ResumeResponse.Builder answer =
+        ResumeResponse.newBuilder()
+            .setCluster(request.getCluster())
+            .setCounted(node.isEmpty() ? state.failovers() : 0);
+    PauseMapper.write(state.pauses()).stream()
+        .filter(other -> !other.getNode().equals(request.getNode()))
+        .forEach(answer::addOtherPauses);
+    Optional<Pauses.Pause> pause = state.pauses().of(node);
+    if (pause.isEmpty()) {
+      if (answer.getCounted() > 0 && !request.getDryRun()) {
+        clusters.change(state, new ReplicatedCommand.ResumeFailovers());
+      }
+      return answer.build();
+    }
+    // The last reports may be older than the operator's last step. Repeating the pause gives each
+    // agent a new order, which it answers with a new observation.
+    long revision = clusters.change(state, new ReplicatedCommand.BeginPause(node, pause.get()));
+    ResumePreflight found = awaitReports(request, revision);
+    ClusterState checked = found.view().state();
+    if (!checked.pauses().of(node).equals(pause)) {
+      throw new ReplicatedClusters.ChangedMeanwhileException();
+    }
+    Optional<ReplicatedCommand> command = found.command();
+    if (command.isPresent() && !request.getDryRun()) {
+      clusters.change(checked, command.get());
+      answer.setResumed(true);
+    }
+    return answer.setRefused(command.isEmpty()).addAllFindings(ResumeText.of(found)).build();
+  }
+
+  private ResumePreflight awaitReports(ResumeRequest request, long revision) {
+    Deadline deadline = Deadline.in(FOR_REPORTS);
+    while (true) {
+      ResumePreflight found = preflight(request);
+      boolean complete =
+          found.view().state().revision() >= revision
+              && found.nodes().stream().noneMatch(id -> isAwaited(found, id));
+      if (complete || deadline.hasPassed()) {
+        return found;
+      }
+      LockSupport.parkNanos(INTERVAL.toNanos());
+    }
+  }
+
+  private static boolean isAwaited(ResumePreflight found, NodeId id) {
+    boolean isSilent =
+        Set.of(Finding.AGENT_SILENT, Finding.SERVER_SILENT, Finding.OLD_PRIMARY_UNCONTROLLED)
+            .contains(found.finding(id));
+    return isSilent && (!found.passes(id) || found.view().report(id).isPresent());
+  }
+
+  ResumePreflight preflight(ResumeRequest request) {
+    ClusterView view = clusters.view(request.getCluster());
+    ClusterState state = view.state();
+    return new ResumePreflight(
+        view,
+        ReplicatedClusters.optionalNode(state, request.getNode()),
+        ReplicatedClusters.optionalNode(state, request.getPrimary()),
+        request.getGiveUpList().stream()
+            .map(name -> ReplicatedClusters.node(state, name))
+            .toList());
+  }
+}

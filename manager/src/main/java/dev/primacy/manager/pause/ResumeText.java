@@ -1,0 +1,110 @@
+package dev.primacy.manager.pause;
+
+import dev.primacy.api.v1.ResumeFinding;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.preflight.ResumePreflight;
+import dev.primacy.core.preflight.ResumePreflight.Finding;
+import java.util.List;
+
+/** Says what was found on a node at the end of a pause, and what follows from it. */
+record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
+
+  static List<ResumeFinding> of(ResumePreflight preflight) {
+    return preflight.nodes().stream()
+        .map(id -> new ResumeText(preflight, id, preflight.finding(id)).message())
+        .toList();
+  }
+
+  private ResumeFinding message() {
+    boolean passed = preflight.passes(node);
+    return ResumeFinding.newBuilder()
+        .setNode(node.name())
+        .setPassed(passed)
+        .setFound(node + " " + found())
+        .setNext(passed && !finding.isSafe() ? "it is given up: " + cost() : next())
+        .build();
+  }
+
+  private String found() {
+    return switch (finding) {
+      case PRIMARY_RUNS -> "runs as primary";
+      case PRIMARY_WITH_OTHER_RULE -> "runs as primary, with another synchronous_standby_names";
+      case PRIMARY_ADOPTED -> "was promoted by hand";
+      case PRIMARY_STOPPED -> "no longer runs as primary";
+      case STANDBY_RUNS -> "runs as a standby";
+      case STANDBY_STOPPED -> "is stopped";
+      case TO_BE_REBUILT -> "has no usable data";
+      case AGENT_SILENT -> "has a silent agent, so nobody knows what was done there";
+      case SERVER_SILENT -> "has a PostgreSQL that starts, stops or hangs";
+      case OTHER_PRIMARY -> "runs as a primary, and may hold commits that no other node has";
+      case OWN_WAL -> "holds WAL that is no part of the primary's history";
+      case WAL_END_UNKNOWN -> "may hold commits that %s lacks".formatted(preflight.primary());
+      case DATA_REPLACED -> "has lost its data directory or its agent's state, or has another one";
+      case FOREIGN_DATA -> "has the data directory of another database";
+      case NOT_PROMOTED -> "does not run as a primary";
+      case OLD_PRIMARY_UNCONTROLLED -> "may still take writes, and its agent is silent";
+    };
+  }
+
+  private String next() {
+    return switch (finding) {
+      case PRIMARY_RUNS ->
+          preflight.view().state().operation() instanceof Operation.Steady
+              ? "it stays primary"
+              : "the failover or switchover goes on";
+      case PRIMARY_WITH_OTHER_RULE ->
+          "the setting is put back; no standby can take over until it has all commits";
+      case PRIMARY_ADOPTED ->
+          "it stays primary, and applications are sent there; commits wait until its standbys follow";
+      case PRIMARY_STOPPED -> "a failover follows, to this node or to one with all of its WAL";
+      case STANDBY_RUNS -> "it follows the primary";
+      case STANDBY_STOPPED -> "it is started, and follows the primary";
+      case TO_BE_REBUILT -> "it gets a copy of the primary's data";
+      case AGENT_SILENT -> "start its agent. If its host is down for good, " + giveUp();
+      case SERVER_SILENT -> "wait for it, or stop it with pg_ctl stop -m immediate. Or " + giveUp();
+      case OTHER_PRIMARY ->
+          preflight.wantedPrimary().isPresent()
+              ? "stop it with pg_ctl stop. Or " + keepOrGiveUp()
+              : keepOrGiveUp();
+      case OWN_WAL -> keepOrGiveUp();
+      case WAL_END_UNKNOWN ->
+          "create standby.signal there, start it, and let it replay its WAL. Or " + giveUp();
+      case DATA_REPLACED -> "put the directory back. Or " + giveUp();
+      case FOREIGN_DATA ->
+          "stop that server and move its directory away; put the old one back if you have it";
+      case NOT_PROMOTED -> "start or promote it, or leave out --primary";
+      case OLD_PRIMARY_UNCONTROLLED -> "stop its PostgreSQL, and start its agent";
+    };
+  }
+
+  private String keepOrGiveUp() {
+    boolean mayBeKept =
+        preflight.node().isEmpty()
+            && preflight.wantedPrimary().isEmpty()
+            && preflight
+                .view()
+                .report(node)
+                .filter(r -> !(r.server() instanceof ObservedServer.Absent))
+                .isPresent();
+    return (mayBeKept
+            ? "to keep its data, let it run as the only primary and add --primary %s. Or "
+                .formatted(node)
+            : "")
+        + "save what you need from it, and "
+        + giveUp();
+  }
+
+  private String giveUp() {
+    return preflight.wantedPrimary().filter(node::equals).isPresent()
+        ? "leave out --primary"
+        : "add --give-up %s: %s".formatted(node, cost());
+  }
+
+  private String cost() {
+    return node.equals(preflight.primary())
+        ? "if it cannot go on as primary, choose its successor with primacy failover, which shows what may be lost"
+        : "it becomes a standby, and loses whatever the primary lacks";
+  }
+}

@@ -1,0 +1,185 @@
+package dev.primacy.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.primacy.core.id.NodeId;
+import dev.primacy.localcluster.AcknowledgedWriter;
+import dev.primacy.localcluster.LocalCluster;
+import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
+import dev.primacy.os.ProgramRunner;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Work by hand during a pause, and the ways back from it. */
+@Tag(RealCluster.SHARING)
+class PauseIT {
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
+
+  private LocalCluster cluster;
+  private AcknowledgedWriter writer;
+  private NodeId primary;
+  private NodeId standby;
+  private NodeId other;
+
+  @BeforeEach
+  void startWriter() throws SQLException {
+    cluster = CLUSTER.cluster();
+    writer = CLUSTER.startWriter();
+    primary = cluster.primary();
+    List<NodeId> standbys =
+        cluster.plan().nodes().stream()
+            .map(PlannedNode::id)
+            .filter(n -> !n.equals(primary))
+            .toList();
+    standby = standbys.getFirst();
+    other = standbys.getLast();
+  }
+
+  @AfterEach
+  void everyAcknowledgedRowIsOnTheFinalPrimary() throws SQLException {
+    CLUSTER.requireAllRows(writer);
+  }
+
+  @Test
+  void aPrimaryThatIsRestartedByHandStaysPrimary() {
+    long epoch = CLUSTER.epoch();
+    run(0, "pause", "--reason", "new disks");
+    pgCtl(standby, "stop");
+    pgCtl(primary, "stop");
+    ProcessHandle agent = cluster.agent(primary).orElseThrow();
+    agent.destroyForcibly();
+    agent.onExit().join();
+    cluster.startAgent(primary);
+    await()
+        .atMost(RealCluster.SOON)
+        .until(() -> Run.of(cluster, "resume", "--dry-run").exit() == 0);
+
+    assertThat(cluster.server(standby).postmaster()).isEmpty();
+    assertThat(run(0, "status")).contains("paused", "new disks", "writes fail");
+    assertThat(run(1, "check")).contains("primacy resume").doesNotContain("commits work");
+    assertThat(run(1, "switchover", "--yes")).contains("is paused");
+    pgCtl(primary, "start");
+    awaitWrites();
+
+    run(0, "pause", "--for", "3s");
+    await()
+        .atMost(RealCluster.SOON)
+        .until(() -> String.join("", Run.of(cluster, "history").out()).contains("had run out"));
+    assertThat(CLUSTER.awaitSteady().getEpoch()).isEqualTo(epoch);
+    assertThat(data(primary).resolve("standby.signal")).exists();
+  }
+
+  @Test
+  void commitsThatOnlyAStoppedPrimaryHoldsSurvive() {
+    run(0, "pause");
+    pgCtl(standby, "stop");
+    pgCtl(other, "stop");
+    commitAlone(primary);
+    awaitWrites();
+    pgCtl(primary, "stop");
+    pgCtl(standby, "start");
+    pgCtl(other, "start");
+
+    assertThat(run(0, "resume")).contains("a failover follows");
+    awaitWrites();
+  }
+
+  @Test
+  void aSwitchoverByHandIsKeptOnRequest() {
+    run(0, "pause");
+    pgCtl(primary, "stop");
+    pgCtl(standby, "promote");
+    commitAlone(standby);
+    cluster.server(standby).sql("create table by_hand as select 7 as n");
+
+    assertThat(run(1, "resume")).contains("--primary " + standby);
+    run(0, "resume", "--primary", standby.name());
+    assertThat(CLUSTER.awaitSteady().getPrimary()).isEqualTo(standby.name());
+    assertThat(run(0, "explain")).contains("promoted by hand");
+
+    run(0, "switchover", "--yes", "--to", other.name());
+    assertThat(cluster.server(other).sql("select n from by_hand; drop table by_hand"))
+        .isEqualTo("7");
+  }
+
+  @Test
+  void oneOfTwoPrimariesMustBeGivenUp() {
+    run(0, "pause");
+    pgCtl(standby, "promote");
+    awaitWrites();
+    assertThat(run(1, "resume", "--primary", standby.name())).contains("--give-up " + primary);
+    pgCtl(standby, "stop", "-m", "immediate");
+
+    assertThat(run(1, "resume")).contains("--give-up " + standby);
+    run(0, "resume", "--give-up", standby.name());
+    assertThat(CLUSTER.awaitSteady().getPrimary()).isEqualTo(primary.name());
+  }
+
+  @Test
+  void theOtherNodesFailOverWithoutAPausedOne() {
+    run(0, "pause", "--node", primary.name());
+    NodeId next = cluster.primary();
+    assertThat(next).isNotEqualTo(primary);
+    assertThat(cluster.server(next).sql("show synchronous_standby_names"))
+        .doesNotContain(primary.name());
+    assertThat(run(1, "pause", "--node", next.name())).contains("writes would stop");
+    pgCtl(primary, "stop");
+    assertThat(run(0, "status")).contains(primary + " is paused");
+
+    long epoch = CLUSTER.epoch();
+    var _ = cluster.server(next).kill();
+    await().atMost(RealCluster.SOON).until(() -> CLUSTER.epoch() > epoch);
+    awaitWrites();
+    assertThat(cluster.server(primary).postmaster()).isEmpty();
+    run(0, "resume", "--node", primary.name());
+  }
+
+  private void awaitWrites() {
+    assertThat(writer.awaitMore(50, RealCluster.SOON)).isTrue();
+  }
+
+  private void commitAlone(NodeId node) {
+    cluster
+        .server(node)
+        .sql("alter system set synchronous_standby_names = ''; select pg_reload_conf()");
+  }
+
+  private String run(int exit, String... arguments) {
+    Run run = Run.of(cluster, arguments);
+    String said = String.join("\n", run.out()) + "\n" + run.sentence();
+    System.out.printf("$ primacy %s%n%s%n", String.join(" ", arguments), said);
+    assertThat(run.exit()).as(said).isEqualTo(exit);
+    return said;
+  }
+
+  private Path data(NodeId node) {
+    return cluster.plan().nodes().stream()
+        .filter(n -> n.id().equals(node))
+        .findFirst()
+        .orElseThrow()
+        .dataDir();
+  }
+
+  private void pgCtl(NodeId node, String... arguments) {
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                cluster.plan().binDir().resolve("pg_ctl").toString(),
+                "-D",
+                data(node).toString(),
+                "-l",
+                "/dev/null"));
+    command.addAll(List.of(arguments));
+    ProgramRunner.Ended ended =
+        ProgramRunner.run(cluster.plan().user().run(command), "", RealCluster.SOON);
+    assertThat(ended.succeeded()).as(ended.output()).isTrue();
+  }
+}
