@@ -82,6 +82,20 @@
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <!-- Certificates for tests. -->
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-api</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <!-- For TestCa. -->
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -124,6 +138,7 @@
                   <includes>
                     <include>**/*ContractIT.java</include>
                     <include>**/WholeRecordsIT.java</include>
+                    <include>**/PostgresTlsIT.java</include>
                   </includes>
                   <environmentVariables>
                     <PRIMACY_POSTGRES_BIN>/opt/newest-postgresql/bin</PRIMACY_POSTGRES_BIN>

@@ -121,6 +121,7 @@ public final class Agent implements AutoCloseable {
     configurationResponder =
         new ConfigurationResponder(
             server, readHostFile, answer -> sendToAll(link -> link.answer(answer)));
+    server.prepareTls();
     InstrumentedLocalServer measured = new InstrumentedLocalServer(server, metrics);
     long instance = new SecureRandom().nextLong();
     LeaseFile file = new LeaseFile(postgres.stateDir());
@@ -333,6 +334,7 @@ public final class Agent implements AutoCloseable {
     loop.post(new AgentEvent.ManagerHeard());
     evidence.confirmed(confirmation.getStanding());
     role.heard(confirmation.getStanding());
+    server.setNodes(confirmation.getReplicationAddressesMap());
     lastReport
         .map(latest -> latest.report().memory().accepted().generation())
         .ifPresent(obeyed ->

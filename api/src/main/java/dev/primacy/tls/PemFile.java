@@ -2,6 +2,7 @@ package dev.primacy.tls;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -9,6 +10,8 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
+import java.security.Signature;
+import java.security.SignatureException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
@@ -77,6 +80,55 @@ public record PemFile(Path path, String text) {
           .generatePrivate(new PKCS8EncodedKeySpec(keys.get(0)));
     } catch (GeneralSecurityException e) {
       throw new IOException(path + ": the private key does not belong to the certificate", e);
+    }
+  }
+
+  /** Returns the private key of a certificate. Also reads OpenSSL's older formats. */
+  public PrivateKey keyOf(X509Certificate certificate) throws IOException {
+    String algorithm = certificate.getPublicKey().getAlgorithm();
+    List<byte[]> older = blocks(algorithm + " " + KEY);
+    PemFile file =
+        older.isEmpty() ? this : new PemFile(path, write(KEY, pkcs8(older.get(0), certificate)));
+    PrivateKey key = file.key(algorithm);
+    try {
+      requirePair(key, certificate);
+    } catch (GeneralSecurityException e) {
+      throw new IOException(path + ": the private key does not belong to the certificate", e);
+    }
+    return key;
+  }
+
+  /**
+   * PKCS#8 is a sequence of a version, the algorithm as in the public key, and the older format.
+   */
+  private static byte[] pkcs8(byte[] key, X509Certificate certificate) {
+    byte[] publicKey = certificate.getPublicKey().getEncoded();
+    int start = publicKey[1] < 0 ? 2 + (publicKey[1] & 0x7f) : 2;
+    int algorithm = 2 + publicKey[start + 1];
+    int length = 3 + algorithm + 4 + key.length;
+    return ByteBuffer.allocate(4 + length)
+        .putShort((short) 0x3082)
+        .putShort((short) length)
+        .put(new byte[] {2, 1, 0})
+        .put(publicKey, start, algorithm)
+        .putShort((short) 0x0482)
+        .putShort((short) key.length)
+        .put(key)
+        .array();
+  }
+
+  private static void requirePair(PrivateKey key, X509Certificate certificate)
+      throws GeneralSecurityException {
+    String algorithm = key.getAlgorithm().equals("EC") ? "SHA256withECDSA" : "SHA256withRSA";
+    byte[] message = certificate.getEncoded();
+    Signature signing = Signature.getInstance(algorithm);
+    signing.initSign(key);
+    signing.update(message);
+    Signature checking = Signature.getInstance(algorithm);
+    checking.initVerify(certificate.getPublicKey());
+    checking.update(message);
+    if (!checking.verify(signing.sign())) {
+      throw new SignatureException("another key");
     }
   }
 

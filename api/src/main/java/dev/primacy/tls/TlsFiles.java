@@ -8,8 +8,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
-import java.security.Signature;
-import java.security.SignatureException;
 import java.security.cert.CertificateException;
 import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
@@ -153,13 +151,12 @@ public final class TlsFiles {
     PemFile file = PemFile.read(own);
     List<X509Certificate> chain = file.certificates();
     X509Certificate certificate = chain.get(0);
-    PrivateKey key = file.key(certificate.getPublicKey().getAlgorithm());
+    PrivateKey key = file.keyOf(certificate);
     Set<TrustAnchor> anchors =
         PemFile.read(roots).certificates().stream()
             .map(root -> new TrustAnchor(root, null))
             .collect(Collectors.toUnmodifiableSet());
     try {
-      requirePair(key, certificate);
       TrustedRoots trust = new TrustedRoots(anchors, CertificateHolder.domain(certificate));
       // Peers with the same roots would refuse a certificate of another CA. An expired one is
       // accepted here, because most peers still accept it.
@@ -172,8 +169,6 @@ public final class TlsFiles {
           trust);
     } catch (CertificateException e) {
       throw new IOException(own + ": the certificate " + e.getMessage(), e);
-    } catch (GeneralSecurityException e) {
-      throw new IOException(own + ": the private key does not belong to the certificate", e);
     }
   }
 
@@ -182,21 +177,6 @@ public final class TlsFiles {
       return Files.getLastModifiedTime(file);
     } catch (IOException e) {
       return FileTime.fromMillis(0); // reading the file tells why
-    }
-  }
-
-  private static void requirePair(PrivateKey key, X509Certificate certificate)
-      throws GeneralSecurityException {
-    String algorithm = key.getAlgorithm().equals("EC") ? "SHA256withECDSA" : "SHA256withRSA";
-    byte[] message = certificate.getEncoded();
-    Signature signing = Signature.getInstance(algorithm);
-    signing.initSign(key);
-    signing.update(message);
-    Signature checking = Signature.getInstance(algorithm);
-    checking.initVerify(certificate.getPublicKey());
-    checking.update(message);
-    if (!checking.verify(signing.sign())) {
-      throw new SignatureException("another key");
     }
   }
 

@@ -4,13 +4,36 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.util.Set;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the commands that docs/guides/security.md gives to those who have their own CA. */
 class OpensslCertificateIT {
+
+  @ParameterizedTest
+  @ValueSource(strings = {"rsa:2048", "ec -pkeyopt ec_paramgen_curve:P-256"})
+  void readsKeysInTheOlderFormats(String kind, @TempDir Path own) throws Exception {
+    String commands =
+        "openssl req -x509 -nodes -subj /CN=a -keyout key -out crt -newkey "
+            + kind
+            + "; openssl pkey -traditional -in key -out older";
+    assertThat(new ProcessBuilder("sh", "-ec", commands).directory(own.toFile()).start().waitFor())
+        .isZero();
+    X509Certificate certificate = PemFile.read(own.resolve("crt")).certificates().get(0);
+    Files.writeString(
+        own.resolve("copy"), PemFile.write(PemFile.read(own.resolve("older")).keyOf(certificate)));
+    assertThat(
+            new ProcessBuilder("openssl", "pkey", "-check", "-in", "copy")
+                .directory(own.toFile())
+                .start()
+                .waitFor())
+        .isZero();
+  }
 
   @Test
   void theDocumentedCommandsMakeAUsableCertificate(@TempDir Path own) throws Exception {

@@ -13,15 +13,20 @@ import java.security.PrivateKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
+import java.util.List;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.IPAddress;
 
 /** Makes certificates for the tests of modules that cannot reach the real CA in {@code cli}. */
 public record TestCa(Path directory, String domain) {
@@ -35,8 +40,8 @@ public record TestCa(Path directory, String domain) {
     String root =
         ca.write(
             FILE,
-            Extension.create(Extension.basicConstraints, true, new BasicConstraints(true)),
-            0,
+            List.of(Extension.create(Extension.basicConstraints, true, new BasicConstraints(true))),
+            100,
             3650);
     Files.writeString(
         directory.resolve(TlsFiles.ROOTS),
@@ -58,15 +63,31 @@ public record TestCa(Path directory, String domain) {
     GeneralName uri = new GeneralName(GeneralName.uniformResourceIdentifier, holder.uri(domain));
     write(
         holder.file(),
-        Extension.create(Extension.subjectAlternativeName, false, new GeneralNames(uri)),
+        List.of(Extension.create(Extension.subjectAlternativeName, false, new GeneralNames(uri))),
         daysAgo,
         days);
     return directory.resolve(holder.file());
   }
 
+  /** Issues a certificate for a host. It began ten days ago, and is valid for so many days. */
+  public Path issueForHost(String host, int days, KeyPurposeId purpose) throws IOException {
+    GeneralName name =
+        new GeneralName(
+            IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName, host);
+    write(
+        "host.pem",
+        List.of(
+            Extension.create(Extension.subjectAlternativeName, false, new GeneralNames(name)),
+            Extension.create(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purpose))),
+        10,
+        days);
+    return directory.resolve("host.pem");
+  }
+
   /** Writes a new key with its certificate, and returns the certificate. */
   @SuppressWarnings("JavaUtilDate") // Bouncy Castle takes no Instant
-  private String write(String file, Extension extension, int daysAgo, int days) throws IOException {
+  private String write(String file, List<Extension> extensions, int daysAgo, int days)
+      throws IOException {
     Instant from = Instant.now().minus(Duration.ofDays(daysAgo).plusHours(1));
     Date until = Date.from(from.plus(Duration.ofDays(days)));
     boolean isRoot = file.equals(FILE);
@@ -77,11 +98,23 @@ public record TestCa(Path directory, String domain) {
       KeyPair keys = generator.generateKeyPair();
       PrivateKey signer =
           isRoot ? keys.getPrivate() : PemFile.read(directory.resolve(FILE)).key("EC");
-      var signed =
+      var draft =
           new JcaX509v3CertificateBuilder(
-                  NAME, BigInteger.ONE, Date.from(from), until, subject, keys.getPublic())
-              .addExtension(extension)
-              .build(new JcaContentSignerBuilder("SHA256withECDSA").build(signer));
+              NAME, BigInteger.ONE, Date.from(from), until, subject, keys.getPublic());
+      // OpenSSL tells CAs of the same name apart by these values.
+      var ids = new JcaX509ExtensionUtils();
+      var issuer =
+          isRoot
+              ? keys.getPublic()
+              : PemFile.read(directory.resolve(FILE)).certificates().get(0).getPublicKey();
+      draft.addExtension(
+          Extension.subjectKeyIdentifier, false, ids.createSubjectKeyIdentifier(keys.getPublic()));
+      draft.addExtension(
+          Extension.authorityKeyIdentifier, false, ids.createAuthorityKeyIdentifier(issuer));
+      for (Extension extension : extensions) {
+        draft.addExtension(extension);
+      }
+      var signed = draft.build(new JcaContentSignerBuilder("SHA256withECDSA").build(signer));
       String certificate = PemFile.write(new JcaX509CertificateConverter().getCertificate(signed));
       DurableFiles.write(directory.resolve(file), PemFile.write(keys.getPrivate()) + certificate);
       return certificate;

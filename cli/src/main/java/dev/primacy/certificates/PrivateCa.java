@@ -3,6 +3,7 @@ package dev.primacy.certificates;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.WallClock;
 import dev.primacy.tls.CertificateHolder;
+import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.PemFile;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
@@ -20,15 +21,19 @@ import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Date;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
@@ -108,8 +113,8 @@ public final class PrivateCa {
    * Issues a certificate, and writes it into the directory. A certificate that is there already is
    * replaced.
    *
-   * @param hosts the DNS names and IP addresses for which programs such as {@code curl} accept it;
-   *     Primacy itself needs none
+   * @param hosts the DNS names and IP addresses for which PostgreSQL's standbys and programs such
+   *     as {@code curl} accept it
    */
   public Path issue(CertificateHolder holder, List<String> hosts, int days) throws IOException {
     return issue(holder, hosts, WallClock.now().minus(CLOCK_SKEW), days);
@@ -117,6 +122,20 @@ public final class PrivateCa {
 
   /** Issues a certificate that begins at another time. */
   public Path issue(CertificateHolder holder, List<String> hosts, Instant from, int days)
+      throws IOException {
+    boolean serves =
+        holder.role() == CertificateRole.MANAGER || holder.role() == CertificateRole.AGENT;
+    return write(holder, hosts, from, days, serves);
+  }
+
+  /** Issues a certificate that a server may present, whatever the role is. A pooler needs that. */
+  public Path issueForServer(CertificateHolder holder, List<String> hosts, int days)
+      throws IOException {
+    return write(holder, hosts, WallClock.now().minus(CLOCK_SKEW), days, true);
+  }
+
+  private Path write(
+      CertificateHolder holder, List<String> hosts, Instant from, int days, boolean serves)
       throws IOException {
     PemFile ca = PemFile.read(directory.resolve(FILE));
     X509Certificate issuer = ca.certificates().getFirst();
@@ -127,12 +146,34 @@ public final class PrivateCa {
           draft(issuer.getSubjectX500Principal(), subject, keys, from, days)
               .addExtension(Extension.subjectAlternativeName, false, names(holder, hosts))
               .addExtension(Extension.authorityKeyIdentifier, false, keyIdentifier(issuer));
+      if (!serves) {
+        // libpq knows no roles, and would take it for a server's if a name matched.
+        draft.addExtension(
+            Extension.extendedKeyUsage, false, new ExtendedKeyUsage(KeyPurposeId.id_kp_clientAuth));
+      }
       String certificate = sign(draft, ca.key(issuer.getPublicKey().getAlgorithm()));
       Path file = directory.resolve(holder.file());
       DurableFiles.write(file, PemFile.write(keys.getPrivate()) + certificate);
       return file;
     } catch (GeneralSecurityException | OperatorCreationException | IllegalArgumentException e) {
       throw failure(e);
+    }
+  }
+
+  /** Returns the DNS names and IP addresses in the holder's present certificate, if it has one. */
+  public List<String> hostsOf(CertificateHolder holder) {
+    try {
+      X509Certificate present =
+          PemFile.read(directory.resolve(holder.file())).certificates().getFirst();
+      return Stream.ofNullable(present.getSubjectAlternativeNames())
+          .flatMap(Collection::stream)
+          .filter(name ->
+              name.getFirst().equals(GeneralName.dNSName)
+                  || name.getFirst().equals(GeneralName.iPAddress))
+          .map(name -> String.valueOf(name.get(1)))
+          .toList();
+    } catch (IOException | GeneralSecurityException e) {
+      return List.of(); // a damaged certificate is replaced like a missing one
     }
   }
 

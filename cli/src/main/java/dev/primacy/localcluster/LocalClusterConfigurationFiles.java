@@ -72,10 +72,12 @@ public final class LocalClusterConfigurationFiles {
         new ArrayList<>(List.of(new CertificateHolder(CertificateRole.OPERATOR, "local")));
     plan.managers()
         .forEach(m -> holders.add(new CertificateHolder(CertificateRole.MANAGER, m.id().name())));
-    plan.nodes()
-        .forEach(n ->
-            holders.add(
-                new CertificateHolder(CertificateRole.AGENT, plan.cluster() + "/" + n.id())));
+    for (PlannedNode node : plan.nodes()) {
+      ca.issue(
+          new CertificateHolder(CertificateRole.AGENT, plan.cluster() + "/" + node.id()),
+          List.of("localhost", node.postgres().host()),
+          CERTIFICATE_DAYS);
+    }
     for (CertificateHolder holder : holders) {
       ca.issue(holder, List.of("localhost"), CERTIFICATE_DAYS);
     }

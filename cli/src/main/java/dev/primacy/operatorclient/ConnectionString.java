@@ -98,6 +98,13 @@ public record ConnectionString(
         + login();
   }
 
+  /** Returns what to append so that a driver verifies its server. All use the same keys. */
+  public static String verification(String caFile, boolean forUrl) {
+    return forUrl
+        ? "&sslmode=verify-full&sslrootcert=" + escaped(caFile)
+        : " sslmode=verify-full" + word("sslrootcert", caFile);
+  }
+
   private String hosts(String separator) {
     return String.join(separator, addresses.stream().map(Address::toString).toList());
   }

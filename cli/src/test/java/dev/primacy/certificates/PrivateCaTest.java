@@ -47,6 +47,16 @@ final class PrivateCaTest {
   }
 
   @Test
+  void theCertificateOfAClientOrAnOperatorIsNotValidForAServer() throws Exception {
+    PrivateCa ca = PrivateCa.create(directory);
+    for (CertificateRole role : List.of(CertificateRole.CLIENT, CertificateRole.OPERATOR)) {
+      Path file = ca.issue(new CertificateHolder(role, "shop"), List.of("pg1"), 2);
+      assertThat(PemFile.read(file).certificates().getFirst().getExtendedKeyUsage())
+          .containsExactly("1.3.6.1.5.5.7.3.2");
+    }
+  }
+
+  @Test
   void aCaIsNeverOverwrittenAndStaysTrustedBesideTheNextOne() throws IOException {
     PrivateCa.create(directory).issue(AGENT, List.of(), 2);
     assertThatThrownBy(() -> PrivateCa.create(directory)).hasMessageContaining("exists already");

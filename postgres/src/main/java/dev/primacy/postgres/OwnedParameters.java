@@ -94,6 +94,8 @@ public final class OwnedParameters {
 
   private static boolean agrees(String name, String value, String own) {
     return switch (name) {
+      case LISTEN ->
+          items(value).equals(items(own)) || (value.equals("*") && own.equals("0.0.0.0,::"));
       case SOCKETS -> items(value).containsAll(items(own));
       case "synchronous_commit" -> plain(value).equals("on") || value.equals(own);
       default -> items(value).equals(items(own));

@@ -32,6 +32,7 @@ public final class PostgresPrerequisites {
           "pg_basebackup",
           "pg_verifybackup",
           "pg_controldata",
+          "pg_isready",
           "pg_rewind",
           "pg_waldump",
           "pg_receivewal");

@@ -1,5 +1,6 @@
 package dev.primacy.agent.copy;
 
+import dev.primacy.agent.tls.ServerNames;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
@@ -38,6 +39,8 @@ public final class CopySource {
   private static final String UNDEFINED_FILE = "58P01";
   private static final int CONNECT_SECONDS = 5;
   private static final int ANSWER_SECONDS = 10;
+  private static final Map<String, String> DRIVER_KEYS =
+      Map.of("channel_binding", "channelBinding", "gssencmode", "gssEncMode");
   private static final String TABLESPACES =
       """
       select oid, pg_tablespace_location(oid) from pg_tablespace
@@ -79,7 +82,6 @@ public final class CopySource {
     parameters.put("port", Integer.toString(address.port()));
     parameters.put("user", config.replication().user());
     parameters.put("dbname", OwnDatabase.NAME);
-    parameters.put("gssencmode", "disable");
     // A slow source is waited for. These end the wait for a host that is gone.
     parameters.put("keepalives_idle", "30");
     parameters.put("keepalives_interval", "30");
@@ -241,6 +243,12 @@ public final class CopySource {
     properties.setProperty("user", config.replication().user());
     properties.setProperty(
         "password", HostOwnedFiles.password(config.replication().passwordFile()));
+    config
+        .tlsDirectory()
+        .options(address)
+        .forEach((key, value) -> properties.setProperty(DRIVER_KEYS.getOrDefault(key, key), value));
+    properties.remove("sslcert"); // unlike libpq, the driver fails if that file is missing
+    properties.setProperty("sslhostnameverifier", ServerNames.class.getName());
     properties.setProperty("ApplicationName", "primacy");
     properties.setProperty("assumeMinServerVersion", "13");
     properties.setProperty("connectTimeout", Integer.toString(CONNECT_SECONDS));

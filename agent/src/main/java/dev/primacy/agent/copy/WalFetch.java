@@ -48,7 +48,7 @@ public final class WalFetch {
     EffectOutcome received =
         EffectOutcome.of(
             new ProgramRunner(command(draft, until))
-                .with(SessionOptions.environment(config))
+                .with(SessionOptions.environment(config, source))
                 .inEnglish()
                 .run(deadline));
     if (received instanceof EffectOutcome.Done) {

@@ -115,14 +115,14 @@ public final class StandbyAttacher {
     return settings;
   }
 
-  private ConnInfo conninfo(Attach effect, Address upstream) {
+  private ConnInfo conninfo(Attach effect, Address upstream) throws IOException {
     Map<String, String> options = new LinkedHashMap<>();
     options.put("host", upstream.host());
     options.put("port", Integer.toString(upstream.port()));
     options.put("user", instance.config().replication().user());
     options.put("passfile", instance.config().passFile().toString());
     options.put("application_name", effect.upstream().applicationName());
-    options.put("gssencmode", "disable"); // saves a round trip if Kerberos is installed
+    options.putAll(instance.config().tlsDirectory().options(upstream));
 
     return new ConnInfo(options);
   }

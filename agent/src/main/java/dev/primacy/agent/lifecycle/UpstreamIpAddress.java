@@ -5,6 +5,7 @@ import dev.primacy.monitor.HostNames;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.datadir.TlsDirectory;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ConnInfo;
 import java.io.IOException;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps the upstream's IP address in {@code primary_conninfo}, so that the WAL receiver never looks
  * up a name. A receiver cannot be ended while it waits for a name server, and a failover waits for
- * its end: 10 s with the resolver's defaults.
+ * its end: 10 s with the resolver's defaults. Also keeps the TLS options there up to date.
  */
 public final class UpstreamIpAddress {
   private static final String KEY = "hostaddr";
@@ -37,6 +38,10 @@ public final class UpstreamIpAddress {
     return with(conninfo, upstream, names.current(upstream).or(() -> names.known(upstream)));
   }
 
+  private static boolean verifies(ConnInfo conninfo) {
+    return TlsDirectory.VERIFY.equals(conninfo.parameters().get("sslmode"));
+  }
+
   private static ConnInfo with(ConnInfo conninfo, Address upstream, Optional<Address> ip) {
     return ip.filter(found -> !found.equals(upstream))
         .map(found -> conninfo.with(KEY, found.host()))
@@ -44,8 +49,9 @@ public final class UpstreamIpAddress {
   }
 
   /**
-   * Follows the name to a new address, but does not interrupt a stream for it. It reads the file,
-   * not the loaded setting, so that it never undoes the first half of a detachment.
+   * Follows the name to a new address, but does not interrupt a stream for it. Only a stream that
+   * is not verified yet, and should be, begins again. It reads the file, not the loaded setting, so
+   * that it never undoes the first half of a detachment.
    */
   public void refreshIfDue() throws IOException, SQLException {
     if (due != null && !due.hasPassed()) {
@@ -58,8 +64,11 @@ public final class UpstreamIpAddress {
       return;
     }
     ConnInfo written = ConnInfo.parse(text);
-    ConnInfo wanted = with(written, upstream.get(), names.known(upstream.get()));
-    if (!wanted.equals(written) && !instance.state().streaming()) {
+    ConnInfo wanted =
+        with(written, upstream.get(), names.known(upstream.get()))
+            .withAll(instance.config().tlsDirectory().options(upstream.get()));
+    if (!wanted.equals(written)
+        && ((verifies(wanted) && !verifies(written)) || !instance.state().streaming())) {
       EffectOutcome _ =
           new OwnedSettings(instance)
               .put(

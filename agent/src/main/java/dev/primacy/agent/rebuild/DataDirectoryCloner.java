@@ -115,7 +115,7 @@ final class DataDirectoryCloner {
     files.refreshPassFile();
     ProgramRunner backup =
         new ProgramRunner(baseBackup(draft, tablespaces))
-            .with(SessionOptions.environment(config))
+            .with(SessionOptions.environment(config, source))
             .inEnglish()
             .onLine(line -> CopyProgress.parse(line).ifPresent(progress));
     CopySpace space =

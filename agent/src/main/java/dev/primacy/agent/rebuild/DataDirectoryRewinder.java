@@ -361,7 +361,7 @@ final class DataDirectoryRewinder {
     command.add("--no-ensure-shutdown");
     command.addAll(options);
     return new ProgramRunner(command)
-        .with(SessionOptions.environment(config))
+        .with(SessionOptions.environment(config, source))
         .inEnglish()
         .onLine(onLine);
   }

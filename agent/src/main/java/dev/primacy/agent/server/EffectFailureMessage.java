@@ -24,6 +24,14 @@ final class EffectFailureMessage {
   }
 
   private static String remedy(String reason) {
+    if (reason.contains("does not support SSL")) {
+      return "; this node requires TLS: give that server a certificate, or until then set"
+          + " agent.postgres.tls.mode to optional here";
+    }
+    if (reason.matches("(?s).*SSL error: .*(PKIX|[cC]ertif|key usage).*")
+        || reason.contains("could not be verified")) {
+      return "; that server's certificate is refused, and primacy check says why";
+    }
     return reason.contains("server certificate file") || reason.contains("private key file")
         ? "; PostgreSQL must be able to read this host's own certificate and key there (a clone"
             + " brings none); the agent then starts the server"

@@ -24,6 +24,7 @@ import dev.primacy.agent.settings.OwnedSettingsWatch;
 import dev.primacy.agent.settings.ReceivedConfiguration;
 import dev.primacy.agent.settings.RevertedSettings;
 import dev.primacy.agent.settings.WalRetention;
+import dev.primacy.agent.tls.TlsWatch;
 import dev.primacy.api.v1.ConfigurationChecked;
 import dev.primacy.api.v1.Copying;
 import dev.primacy.api.v1.NodeReload;
@@ -66,6 +67,7 @@ import dev.primacy.postgres.session.ServerState;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -97,6 +99,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private final ReceivedConfiguration configuration;
   private final CatalogReconciler catalog;
   private final UpstreamLogin login;
+  private final TlsWatch tls;
   private final UpstreamIpAddress ipAddress;
   private final ServerLogRotation serverLog;
   private final CloneSlots cloneSlots;
@@ -151,6 +154,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     this.replayUnblocker = new ReplayUnblocker(instance, acknowledges);
     this.incompleteRecord = new IncompleteWalRecordRemover(instance);
     this.login = new UpstreamLogin(config);
+    this.tls = new TlsWatch(instance);
     this.ipAddress = new UpstreamIpAddress(instance, names);
     this.serverLog = new ServerLogRotation(config.serverLog());
     this.collector =
@@ -171,6 +175,8 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
         facts = pause.isPresent() ? onlyObserve(pause.get(), facts) : withShutdown(maintain(facts));
       }
       ServerDetails.Builder found = collector.details().toBuilder();
+      tls.checkIfDue(facts.server());
+      found.addAllFindings(tls.findings());
       copying.ifPresent(found::setCopying);
       found.setConfigurationVersion(hostSettings.configurationVersion(facts));
       configuration.finding().ifPresent(found::addFindings);
@@ -290,6 +296,25 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   public void reconfigure(LocalServerSettings changed) {
     hostSettings.refuse(Optional.empty());
     instance.reconfigure(changed);
+    checkCertificatesSoon();
+  }
+
+  /** Installs PostgreSQL's certificate, which the check of a cluster's configuration may need. */
+  public void prepareTls() {
+    try {
+      tls.prepare();
+    } catch (IOException e) {
+      LOGGER.debug("the first observation tries again, and reports it", e);
+    }
+  }
+
+  void checkCertificatesSoon() {
+    tls.checkSoon();
+  }
+
+  /** Takes the replication addresses of all nodes, by name. May be called from any thread. */
+  public void setNodes(Map<String, String> addresses) {
+    tls.setNodes(addresses);
   }
 
   public ReceivedConfiguration configuration() {
@@ -436,6 +461,12 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
                     "another node has become primary, so PostgreSQL starts again as a hot standby"));
       }
       refreshIncarnation();
+      if (effect instanceof CreateDatabaseCluster
+          || effect instanceof StartDetached
+          || effect instanceof Clone
+          || effect instanceof Rewind) {
+        tls.prepare();
+      }
       return carryOut(effect, deadline);
     } finally {
       instance.setQueryTimeout(config.times().observation());
@@ -572,6 +603,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   @Override
   public void close() {
     configuration.close();
+    tls.close();
     collector.close();
     catalog.close();
     marker.close();

@@ -6,6 +6,7 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedParameters;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.config.ParameterCheck;
+import dev.primacy.postgres.config.ServerTlsSettings;
 import dev.primacy.postgres.config.TrialStart;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
@@ -61,6 +62,14 @@ public record ConfigurationCheck(LocalInstance instance) {
     Map<String, String> overriding = ConfigurationFiles.overriding(host);
     overriding.remove(FULL_PAGES);
     host.parameters().keySet().forEach(name -> overriding.putIfAbsent(name, "the host's file"));
+    ServerTlsSettings.of(host.in(proposed))
+        .map(ServerTlsSettings::settings)
+        .orElse(Map.of())
+        .forEach((name, value) -> {
+          if (!value.equals(after.getOrDefault(name, value))) {
+            overriding.putIfAbsent(name, "agent.postgres.tls");
+          }
+        });
     List<String> readAtStart = ParameterCheck.readAtStart(host.binDir());
     for (String name : changed) {
       if (overriding.containsKey(name)) {

@@ -61,6 +61,7 @@ public final class HostSettingsWatch {
   private final Queue<CompletableFuture<List<ServerFinding>>> requested =
       new ConcurrentLinkedQueue<>();
   private final List<CompletableFuture<List<ServerFinding>>> reloading = new ArrayList<>();
+  private long loadedTlsChange;
   private @Nullable LocalServerSettings loaded;
   private Deadline next = Deadline.in(Duration.ZERO);
   private volatile Optional<String> refused = Optional.empty();
@@ -83,12 +84,14 @@ public final class HostSettingsWatch {
   /** Brings the running server up to date from time to time, and reviews it. */
   public void reconcile(LocalFacts facts) throws SQLException, IOException {
     LocalServerSettings wanted = instance.config();
+    long tlsChange = wanted.tlsDirectory().path().toFile().lastModified();
     for (var request = requested.poll(); request != null; request = requested.poll()) {
       reloading.add(request);
       mustReload = true;
     }
     if (mustReload
         || next.hasPassed()
+        || tlsChange != loadedTlsChange
         || !wanted.equals(loaded)
         || reviewedIncarnation != facts.incarnation()) {
       next = Deadline.in(INTERVAL);
@@ -98,6 +101,7 @@ public final class HostSettingsWatch {
       }
       review(wanted);
       loaded = wanted;
+      loadedTlsChange = tlsChange;
       reviewedIncarnation = facts.incarnation();
       if (!reloads) {
         loadedVersion = wanted.cluster().version();

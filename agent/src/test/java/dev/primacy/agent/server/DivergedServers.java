@@ -91,6 +91,8 @@ public final class DivergedServers implements AutoCloseable {
         c.hbaFile(),
         c.stateDir(),
         c.listen(),
+        c.alsoListen(),
+        c.tls(),
         c.admin(),
         c.replication(),
         c.parameters(),

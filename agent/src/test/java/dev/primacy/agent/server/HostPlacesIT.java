@@ -86,6 +86,8 @@ class HostPlacesIT {
             c.hbaFile(),
             c.stateDir(),
             c.listen(),
+            c.alsoListen(),
+            c.tls(),
             c.admin(),
             c.replication(),
             c.parameters(),

@@ -15,6 +15,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.PostgresTls;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
@@ -62,6 +63,8 @@ public final class TestServer implements AutoCloseable {
         files.resolve("pg_hba.conf"),
         Files.createDirectories(root.resolve(name).resolve("state")),
         new Address("127.0.0.1", TestPorts.reserve()),
+        List.of(),
+        PostgresTls.OFF,
         new LocalServerSettings.Admin(sockets, System.getProperty("user.name"), "postgres"),
         new LocalServerSettings.Login("primacy_replication", password(root, "replication")),
         Map.of("shared_buffers", "16MB", "max_connections", "40"),

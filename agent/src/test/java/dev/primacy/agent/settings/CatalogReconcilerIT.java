@@ -352,6 +352,8 @@ public class CatalogReconcilerIT {
         now.hbaFile(),
         now.stateDir(),
         now.listen(),
+        now.alsoListen(),
+        now.tls(),
         now.admin(),
         new LocalServerSettings.Login(now.replication().user(), file),
         now.parameters(),

@@ -63,15 +63,16 @@ final class AgentSection {
         section.has("health")
             ? Optional.of(section.required("health", SettingType.ADDRESS))
             : Optional.empty();
+    CertificateHolder holder = new CertificateHolder(CertificateRole.AGENT, cluster + "/" + node);
     PostgresSection.Server server =
-        new PostgresSection(section.requiredSection("postgres"), role, findings).read(stateDir);
+        new PostgresSection(section.requiredSection("postgres"), role, findings)
+            .read(stateDir, network.file(holder));
     checkApart(stateDir, server.config().dataDir());
     NodeSettings settings = settings(server);
     Optional<RoleChangeCommand> onRoleChange =
         section.section("on_role_change").map(AgentSection::onRoleChange);
     section.reportUnknown();
-    Optional<TlsFiles> tls =
-        network.certificate(new CertificateHolder(CertificateRole.AGENT, cluster + "/" + node));
+    Optional<TlsFiles> tls = network.certificate(holder);
     return new AgentSettings(
         cluster, node, managers, http, health, server.config(), settings, tls, onRoleChange);
   }

@@ -132,6 +132,10 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
       }
     }
 
+    Optional<Path> file(CertificateHolder holder) {
+      return tls.map(directory -> directory.resolve(holder.file()));
+    }
+
     private static boolean readAccepted(Section top) {
       top.required("insecure_network", ACCEPTED);
       return true; // any other value has already been reported

@@ -40,9 +40,10 @@ final class PostgresSection {
     this.findings = findings;
   }
 
-  Server read(Path stateDir) {
+  Server read(Path stateDir, Optional<Path> agentCertificate) {
     Path dataDir = section.required("data_dir", SettingType.PATH);
-    Address listen = section.required("listen", SettingType.ADDRESS);
+    ListenAddresses bound = ListenAddresses.read(section, findings);
+    Address listen = bound.main();
     Address address = section.optional("address", SettingType.ADDRESS, listen);
     checkReachable(address);
     section.optional("start", SettingType.literal("direct"), "direct");
@@ -62,6 +63,9 @@ final class PostgresSection {
             section.optional("hba_file", SettingType.PATH, dataDir.resolve("pg_hba.conf")),
             stateDir,
             listen,
+            bound.otherHosts(),
+            PostgresTlsSection.read(
+                section.requiredSection("tls"), agentCertificate, replicationAddress),
             admin(listen),
             replication(),
             parameters.map(ParametersSection::values).orElseGet(TreeMap::new),

@@ -90,6 +90,12 @@ final class Section {
     return setting(name).map(setting -> read(setting, kind)).orElse(otherwise);
   }
 
+  boolean isList(String name) {
+    return setting(name)
+        .filter(value -> Yaml.structured(value).node() instanceof SequenceNode)
+        .isPresent();
+  }
+
   <T> List<T> list(String name, SettingType<T> kind) {
     return items(name).stream().map(setting -> read(setting, kind)).toList();
   }

@@ -37,7 +37,9 @@ final class UniquenessCheck {
       once.take(agent.postgres().stateDir(), node + ": state_dir");
       once.take(agent.postgres().dataDir(), node + ": postgres.data_dir");
       once.take(agent.http(), node + ": http");
-      once.take(agent.postgres().listen(), node + ": postgres.listen");
+      for (String host : agent.postgres().listenHosts()) {
+        once.take(new Address(host, agent.postgres().listen().port()), node + ": postgres.listen");
+      }
       once.takeNode(agent, node);
     }
   }

@@ -105,8 +105,8 @@ public final class CertCommand implements Runnable {
         paramLabel = "HOST",
         split = ",",
         description =
-            "DNS names and IP addresses of the host, for programs that check them, such as curl and"
-                + " Prometheus. Primacy needs none.")
+            "DNS names and IP addresses of the host. An agent needs each one at which standbys or"
+                + " applications reach its PostgreSQL. Default: those of the renewed certificate.")
     private List<String> hosts = List.of();
 
     @Option(
@@ -115,6 +115,13 @@ public final class CertCommand implements Runnable {
         defaultValue = "365",
         description = "How long the certificate is valid. Default: ${DEFAULT-VALUE}.")
     private int days;
+
+    @Option(
+        names = "--server",
+        description =
+            "Make a client's certificate valid for a server too, such as PgBouncer. Repeat it at"
+                + " each renewal.")
+    private boolean server;
 
     private final CommandContext context;
 
@@ -129,7 +136,14 @@ public final class CertCommand implements Runnable {
         throw new CommandFailure(Exit.USAGE, "--days must be 1 or more");
       }
       try {
-        Path file = PrivateCa.open(where.directory).issue(holder, hosts, days);
+        PrivateCa ca = PrivateCa.open(where.directory);
+        List<String> names = hosts.isEmpty() ? ca.hostsOf(holder) : hosts;
+        Path file = server ? ca.issueForServer(holder, names, days) : ca.issue(holder, names, days);
+        if (names.isEmpty() && holder.role() == CertificateRole.AGENT) {
+          context.say(
+              "this certificate names no host, so no standby can verify a PostgreSQL that presents it;"
+                  + " issue it again with --host");
+        }
         context
             .out()
             .printf(

@@ -10,6 +10,8 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.io.IOException;
 import java.net.Inet4Address;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -59,6 +61,14 @@ public final class VirtualIpCommand implements Runnable {
     }
   }
 
+  private static boolean bindsAbsentAddresses() {
+    try {
+      return Files.readAllLines(Path.of("/proc/sys/net/ipv4/ip_nonlocal_bind")).contains("1");
+    } catch (IOException e) {
+      return true; // an unknown setting is no reason to refuse
+    }
+  }
+
   private Inet4Address address() {
     String address = words.getLast();
     try {
@@ -86,7 +96,15 @@ public final class VirtualIpCommand implements Runnable {
               + all.stream().map(AgentSettings::cluster).toList());
     }
     Address listen = named.getFirst().postgres().listen();
-    if (!listen.host().equals("0.0.0.0")) {
+    List<String> hosts = named.getFirst().postgres().listenHosts();
+    if (hosts.contains(address) && !bindsAbsentAddresses()) {
+      throw new CommandFailure(
+          Exit.CONFIGURATION,
+          ("PostgreSQL cannot bind to %s while another host holds it; set"
+                  + " net.ipv4.ip_nonlocal_bind = 1 with sysctl, and restart PostgreSQL")
+              .formatted(address));
+    }
+    if (!hosts.contains(address) && !hosts.contains("0.0.0.0")) {
       throw new CommandFailure(
           Exit.CONFIGURATION,
           ("PostgreSQL would not answer at %s; in %s, set agent.postgres.listen to 0.0.0.0:%d"

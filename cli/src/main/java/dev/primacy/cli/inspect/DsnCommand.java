@@ -41,6 +41,14 @@ public final class DsnCommand extends RemoteCommand {
   @Option(names = "--database", paramLabel = "NAME", description = "The database to connect to.")
   private String database = "";
 
+  @Option(
+      names = "--ca-file",
+      paramLabel = "FILE",
+      description =
+          "Require TLS, and verify the server with the CAs in this file on the application's host,"
+              + " such as a copy of roots.pem.")
+  private String caFile = "";
+
   DsnCommand(CommandContext context) {
     super(context);
   }
@@ -75,13 +83,19 @@ public final class DsnCommand extends RemoteCommand {
     if (driver == Driver.GO) {
       context.say("pgx waits long for a silent host: give each query a context with a deadline");
     }
-    return switch (driver) {
-      case LIBPQ, NODE -> dsn.toString();
-      case JDBC -> dsn.jdbc();
-      case SQLALCHEMY -> dsn.sqlAlchemy();
-      case URI -> dsn.uri();
-      case GO -> dsn.pgx();
-    };
+    String text =
+        switch (driver) {
+          case LIBPQ, NODE -> dsn.toString();
+          case JDBC -> dsn.jdbc();
+          case SQLALCHEMY -> dsn.sqlAlchemy();
+          case URI -> dsn.uri();
+          case GO -> dsn.pgx();
+        };
+    return caFile.isEmpty()
+        ? text
+        : text
+            + ConnectionString.verification(
+                caFile, driver != Driver.LIBPQ && driver != Driver.NODE);
   }
 
   private ConnectionString loggedIn(ConnectionString dsn, PlaygroundDiscoveryFile marker) {

@@ -93,6 +93,7 @@ public final class CheckText {
     PoolersText.problems(cluster).forEach(line -> problems.add(name + line));
     for (NodeStatus node : cluster.getNodesList()) {
       TakeoverText.obstacle(cluster, node).ifPresent(line -> problems.add(name + line));
+      ServerFindingText.warnings(cluster, node).forEach(line -> warnings.add(name + line));
       ServerFindingText.problems(cluster, node).forEach(line -> problems.add(name + line));
       if (!node.getTrouble().isEmpty()) {
         problems.add(name + "%s: %s".formatted(node.getName(), node.getTrouble()));

@@ -29,7 +29,20 @@ public record ServerFindingText(String cluster, String node, String restart) {
         node,
         node.getDetails().getFindingsList().stream()
             .filter(f -> f.getKind() != ServerFindingKind.SERVER_FINDING_KIND_CHANGED_BACK)
+            .filter(f -> !isWarning(f))
             .toList());
+  }
+
+  /** Returns one line for each finding that endangers neither writes nor a failover. */
+  static List<String> warnings(ClusterStatus cluster, NodeStatus node) {
+    return of(
+        cluster,
+        node,
+        node.getDetails().getFindingsList().stream().filter(ServerFindingText::isWarning).toList());
+  }
+
+  private static boolean isWarning(ServerFinding finding) {
+    return finding.getKind() == ServerFindingKind.SERVER_FINDING_KIND_TLS_NOT_REQUIRED;
   }
 
   /** Returns one line for each of these findings. */
@@ -84,6 +97,10 @@ public record ServerFindingText(String cluster, String node, String restart) {
           "PostgreSQL ignores changes of its client rules until this one is corrected: '%s': %s"
               .formatted(f.getOther(), f.getCause());
       case SERVER_FINDING_KIND_HOST_FILE_REFUSED -> "primacy.yaml was changed: " + f.getCause();
+      case SERVER_FINDING_KIND_TLS_NOT_REQUIRED,
+          SERVER_FINDING_KIND_UNVERIFIED_SERVER,
+          SERVER_FINDING_KIND_CERTIFICATE ->
+          f.getCause();
       case SERVER_FINDING_KIND_CONFIGURATION_REFUSED ->
           "cannot use version %s of the configuration, and %s: %s; correct this host, or type: primacy config edit %s"
               .formatted(

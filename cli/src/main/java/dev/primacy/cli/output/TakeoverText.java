@@ -8,6 +8,7 @@ import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.PreflightWarning;
 import dev.primacy.api.v1.PreflightWarningKind;
 import dev.primacy.api.v1.Role;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.TakeoverObstacle;
 import java.util.Optional;
 
@@ -34,6 +35,9 @@ final class TakeoverText {
         && cluster.getNodesList().stream()
             .filter(node -> node.getName().equals(cluster.getPrimary()))
             .allMatch(node -> node.getTrouble().isEmpty())
+        && cluster.getNodesList().stream()
+            .flatMap(node -> node.getDetails().getFindingsList().stream())
+            .noneMatch(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_UNVERIFIED_SERVER)
         && cluster.getWarningsList().stream().noneMatch(TakeoverText::breaksApplications)
         && cluster.getNodesList().stream()
             .filter(node -> node.getName().equals(cluster.getWriteGap().getCandidate()))

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class HostConfigurationTest {
 
@@ -85,6 +86,29 @@ final class HostConfigurationTest {
     assertThat(postgres.replication().user()).isEqualTo("repl");
     assertThat(postgres.parameters()).containsEntry("shared_buffers", "4GB");
     assertThat(postgres.hba()).isEqualTo(LocalServerSettings.DEFAULT_HBA);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "'127.0.0.1, 10.0.0.11,[::1]:5432'",
+        "['127.0.0.1:5432', '10.0.0.11:5432', '[::1]:5432']"
+      })
+  void listensOnSeveralAddressesAndPublishesOneThatOthersReach(String listen) throws IOException {
+    Path changed = write(GOOD.replace("\"10.0.0.11:5432\"", listen));
+    AgentSettings agent = good(HostConfiguration.agents(changed, Map.of())).getFirst();
+    assertThat(agent.postgres().listenHosts()).containsExactly("10.0.0.11", "127.0.0.1", "::1");
+    assertThat(agent.settings().address()).isEqualTo("10.0.0.11:5432");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"[]", "'a,b'", "'a:1,b:2'", "'a,,b:1'", "'a,0.0.0.0:1'", "'a,::1:5432'"})
+  void refusesAddressesThatPostgresCouldNotBind(String listen) throws IOException {
+    Path changed = write(GOOD.replace("\"10.0.0.11:5432\"", listen));
+    assertThat(HostConfiguration.problems(changed, Map.of()))
+        .singleElement()
+        .asString()
+        .contains("agent.postgres.listen");
   }
 
   @Test

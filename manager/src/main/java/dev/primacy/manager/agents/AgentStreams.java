@@ -52,6 +52,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -312,8 +313,17 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
         .filter(state -> !state.generation().isBefore(obeyed))
         .map(state ->
             confirmation(status, state.generation())
+                .putAllReplicationAddresses(replicationAddresses(state))
                 .setStanding(NodeStatusMapper.standing(state, key.node(), primary(state)))
                 .build());
+  }
+
+  private static Map<String, String> replicationAddresses(ClusterState state) {
+    return state.nodes().ids().stream()
+        .collect(
+            Collectors.toMap(
+                NodeId::name,
+                id -> state.nodes().find(id).orElseThrow().settings().replicationAddress()));
   }
 
   private Optional<AgentReport> primary(ClusterState state) {

@@ -5,6 +5,7 @@ import dev.primacy.api.v1.PreflightWarning;
 import dev.primacy.api.v1.PreflightWarningKind;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Handles requests for a switchover. It reports what prevents the switchover; if nothing does, it
@@ -88,8 +90,7 @@ final class SwitchoverHandler {
       return answer(from, to, List.of(), 0).build();
     }
     trials.of(cluster, to);
-    List<SwitchoverPreflight.Finding> findings =
-        SwitchoverPreflight.of(clusters.view(request.getCluster()), to);
+    List<SwitchoverPreflight.Finding> findings = preflight(clusters.view(request.getCluster()), to);
     boolean clear = findings.stream().allMatch(SwitchoverPreflight.Finding::passed);
     if (request.getDryRun()) {
       SwitchoverResponse.Builder plan =
@@ -113,12 +114,11 @@ final class SwitchoverHandler {
    * Returns the first standby by name that passes all checks. If none does, returns the first one
    * that may be promoted, to show why.
    */
-  private static NodeId best(ClusterView view, NodeId from) {
+  private NodeId best(ClusterView view, NodeId from) {
     List<NodeId> standbys =
         view.state().nodes().ids().stream().filter(id -> !id.equals(from)).toList();
     return standbys.stream()
-        .filter(id ->
-            SwitchoverPreflight.of(view, id).stream().allMatch(SwitchoverPreflight.Finding::passed))
+        .filter(id -> preflight(view, id).stream().allMatch(SwitchoverPreflight.Finding::passed))
         .findFirst()
         .or(() -> standbys.stream().min(Comparator.comparing(id -> isExcluded(view, id))))
         .orElseThrow(() ->
@@ -127,6 +127,24 @@ final class SwitchoverHandler {
                     view.state().id()
                         + " has no standby that could become primary; add a node first")
                 .toException());
+  }
+
+  /** Adds a failed check if a running node would refuse the target's certificate. */
+  private List<SwitchoverPreflight.Finding> preflight(ClusterView view, NodeId to) {
+    Stream<SwitchoverPreflight.Finding> refusal =
+        details.apply(view.state().id()).entrySet().stream()
+            .filter(node ->
+                view.runningStandby(node.getKey()).isPresent()
+                    || view.state().primary().equals(Optional.of(node.getKey())))
+            .flatMap(node -> node.getValue().getFindingsList().stream())
+            .filter(f ->
+                f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_UNVERIFIED_SERVER
+                    && f.getName().equals(to.name()))
+            .limit(1)
+            .map(f ->
+                new SwitchoverPreflight.Finding(
+                    SwitchoverPreflight.Check.TARGET_REACHED, false, f.getCause()));
+    return Stream.concat(SwitchoverPreflight.of(view, to).stream(), refusal).toList();
   }
 
   private static boolean isExcluded(ClusterView view, NodeId id) {

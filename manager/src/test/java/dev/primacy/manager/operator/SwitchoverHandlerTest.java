@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.api.v1.PreflightWarning;
 import dev.primacy.api.v1.PreflightWarningKind;
 import dev.primacy.api.v1.ServerActivity;
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
@@ -31,6 +34,7 @@ final class SwitchoverHandlerTest {
       List.of(Optional.of(BACKUP), Optional.of(ServerActivity.getDefaultInstance()));
 
   private Answer connection = Answer.ANSWERED;
+  private Map<NodeId, ServerDetails> details = Map.of();
 
   private final SwitchoverHandler desk =
       new SwitchoverHandler(
@@ -39,7 +43,7 @@ final class SwitchoverHandlerTest {
             asked.addAll(nodes);
             return found;
           },
-          _ -> Map.of(),
+          _ -> details,
           (_, standby, node, _) ->
               cluster.given(v -> v.asked(node.name(), standby.name(), connection)),
           _ -> List.of());
@@ -82,6 +86,16 @@ final class SwitchoverHandlerTest {
           assertThat(finding.getCheck()).isEqualTo(SwitchoverCheck.SWITCHOVER_CHECK_TARGET_REACHED);
           assertThat(finding.getFound()).startsWith("a, c cannot connect to its PostgreSQL");
         });
+  }
+
+  @Test
+  void aTargetWhoseCertificateAStandbyRefusesIsRefused() {
+    var finding =
+        ServerFinding.newBuilder()
+            .setKind(ServerFindingKind.SERVER_FINDING_KIND_UNVERIFIED_SERVER)
+            .setName("b");
+    details = Map.of(new NodeId("c"), ServerDetails.newBuilder().addFindings(finding).build());
+    assertThat(request(false).getOperation()).isZero();
   }
 
   @Test

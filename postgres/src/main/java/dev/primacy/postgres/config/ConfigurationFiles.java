@@ -156,6 +156,19 @@ public final class ConfigurationFiles {
     return line.place().startsWith(new HostOwnedFiles(config).ownConfFile() + ":");
   }
 
+  /** Returns the value that a setting would have if Primacy added nothing of its own. */
+  Optional<String> setByOperator(String name) {
+    Optional<Line> last =
+        lines.stream()
+            .filter(line -> line.name().equals(name) && !isOwn(line))
+            .reduce((_, later) -> later);
+    return last.filter(line -> line.place().startsWith(config.directory().autoConfFile() + ":"))
+        .map(Line::value)
+        .or(() -> Optional.ofNullable(config.parameters().get(name)))
+        .or(() -> last.map(Line::value))
+        .filter(value -> !value.isEmpty());
+  }
+
   /** Returns the included files and directories. */
   List<Path> included() {
     return included;

@@ -5,7 +5,6 @@ import static java.util.stream.Collectors.joining;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.session.OwnDatabase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -130,7 +129,9 @@ public final class HostOwnedFiles {
   }
 
   private String ownConf() {
-    return HEAD + lines(settings());
+    return HEAD
+        + ServerTlsSettings.of(config).map(ServerTlsSettings::renewalMark).orElse("")
+        + lines(settings());
   }
 
   /** Returns the lines of a PostgreSQL configuration file with these settings. */
@@ -148,13 +149,14 @@ public final class HostOwnedFiles {
     settings.putAll(new InitdbOptions(config).walSizes());
     settings.putAll(config.parameters());
     settings.putAll(needed());
+    ServerTlsSettings.of(config).ifPresent(tls -> settings.putAll(tls.settings()));
     return settings;
   }
 
   /** Returns the settings without which the agent or the other nodes could not reach the server. */
   public SortedMap<String, String> needed() {
     SortedMap<String, String> settings = new TreeMap<>();
-    settings.put("listen_addresses", config.listen().host());
+    settings.put("listen_addresses", String.join(",", config.listenHosts()));
     settings.put("port", Integer.toString(config.listen().port()));
     settings.put(
         SOCKETS, config.parameters().getOrDefault(SOCKETS, config.admin().socketDir().toString()));
@@ -170,12 +172,10 @@ public final class HostOwnedFiles {
   }
 
   /** Returns Primacy's part of {@code pg_hba.conf}. */
-  List<String> clientRules() {
-    String replication = '"' + config.replication().user() + '"';
+  List<String> clientRules() throws IOException {
     List<String> rules = new ArrayList<>();
     rules.add("local all \"" + config.admin().user() + "\" peer");
-    rules.add("host replication " + replication + " all scram-sha-256");
-    rules.add("host " + OwnDatabase.NAME + " " + replication + " all scram-sha-256");
+    rules.addAll(ServerTlsSettings.clientRules(config));
     rules.addAll(config.hba());
     return rules;
   }

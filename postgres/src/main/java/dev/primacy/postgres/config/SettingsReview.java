@@ -41,7 +41,7 @@ public final class SettingsReview {
       """
           .formatted(String.join("', '", StandbyLimits.NAMES));
 
-  private final HostOwnedFiles host;
+  private final SortedMap<String, String> configured;
   private final Path ownFile;
   private final List<ServerFinding> findings = new ArrayList<>();
   private final SortedMap<String, Long> limits = new TreeMap<>();
@@ -49,7 +49,7 @@ public final class SettingsReview {
   private final Map<String, Line> lines = new TreeMap<>();
 
   private SettingsReview(HostOwnedFiles host) {
-    this.host = host;
+    this.configured = host.settings();
     this.ownFile = host.ownConfFile();
   }
 
@@ -145,11 +145,11 @@ public final class SettingsReview {
   }
 
   private void findOverridden() {
-    host.settings().keySet().stream()
+    configured.keySet().stream()
         .filter(this::isOverridden)
         .forEach(name -> {
           Line line = Objects.requireNonNull(lines.get(name));
-          String wanted = host.settings().getOrDefault(name, "");
+          String wanted = configured.getOrDefault(name, "");
           findings.add(
               ServerFinding.newBuilder()
                   .setKind(SERVER_FINDING_KIND_OVERRIDDEN)
@@ -163,7 +163,7 @@ public final class SettingsReview {
 
   private boolean isOverridden(String name) {
     Line line = lines.get(name);
-    String wanted = host.settings().get(name);
+    String wanted = configured.get(name);
     return line != null && wanted != null && !isOwn(line) && !line.value().equals(wanted);
   }
 

@@ -23,6 +23,7 @@ import java.util.stream.Stream;
  * @param stateDir the agent's own directory, with its state file, libpq's password file and the
  *     server's start log
  * @param listen the address that the server binds to
+ * @param alsoListen more hosts that it binds to, with the same port
  * @param roles roles that a new cluster gets beside Primacy's own
  * @param cluster the cluster's configuration; version 0 if the agent does not know it
  */
@@ -34,6 +35,8 @@ public record LocalServerSettings(
     Path hbaFile,
     Path stateDir,
     Address listen,
+    List<String> alsoListen,
+    PostgresTls tls,
     Admin admin,
     Login replication,
     Map<String, String> parameters,
@@ -48,6 +51,7 @@ public record LocalServerSettings(
     hba = List.copyOf(hba);
     ident = List.copyOf(ident);
     roles = List.copyOf(roles);
+    alsoListen = List.copyOf(alsoListen);
   }
 
   /**
@@ -103,9 +107,11 @@ public record LocalServerSettings(
     return with(changedParameters, changedHba, ident, cluster);
   }
 
-  /** Returns these settings with the parameters, client rules and user maps of {@code changed}. */
+  /**
+   * Returns these settings with the parameters, client rules, user maps and TLS of {@code changed}.
+   */
   public LocalServerSettings withReloadable(LocalServerSettings changed) {
-    return with(changed.parameters, changed.hba, changed.ident, cluster);
+    return with(changed.parameters, changed.hba, changed.ident, cluster).withTls(changed.tls);
   }
 
   /** Adds a cluster's configuration. This host's parameters win, and its lines come first. */
@@ -140,6 +146,8 @@ public record LocalServerSettings(
         hbaFile,
         stateDir,
         listen,
+        alsoListen,
+        tls,
         admin,
         replication,
         changedParameters,
@@ -160,6 +168,35 @@ public record LocalServerSettings(
 
   public boolean hbaFileIsInside() {
     return hbaFile.startsWith(dataDir);
+  }
+
+  public LocalServerSettings withTls(PostgresTls changed) {
+    return new LocalServerSettings(
+        binDir,
+        dataDir,
+        walDir,
+        configFile,
+        hbaFile,
+        stateDir,
+        listen,
+        alsoListen,
+        changed,
+        admin,
+        replication,
+        parameters,
+        hba,
+        ident,
+        roles,
+        cluster,
+        times);
+  }
+
+  public TlsDirectory tlsDirectory() {
+    return new TlsDirectory(stateDir.resolve("tls"));
+  }
+
+  public List<String> listenHosts() {
+    return Stream.concat(Stream.of(listen.host()), alsoListen.stream()).toList();
   }
 
   public Path program(String name) {

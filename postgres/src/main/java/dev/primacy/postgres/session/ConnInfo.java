@@ -65,6 +65,12 @@ public record ConnInfo(Map<String, String> parameters) {
     return new ConnInfo(changed);
   }
 
+  public ConnInfo withAll(Map<String, String> options) {
+    Map<String, String> changed = new LinkedHashMap<>(parameters);
+    changed.putAll(options);
+    return new ConnInfo(changed);
+  }
+
   public String text() {
     StringBuilder text = new StringBuilder();
     parameters.forEach((key, value) ->

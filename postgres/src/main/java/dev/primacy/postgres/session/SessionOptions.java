@@ -1,12 +1,15 @@
 package dev.primacy.postgres.session;
 
+import dev.primacy.core.id.Address;
 import dev.primacy.postgres.datadir.InstalledVersion;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * The settings of Primacy's own sessions. They are sent with the login, and so win over those of
@@ -54,9 +57,17 @@ public final class SessionOptions {
   }
 
   /** Returns the environment of a PostgreSQL program that logs in to another node. */
-  public static Map<String, String> environment(LocalServerSettings config) throws IOException {
-    return Map.of(
-        "PGPASSFILE", config.passFile().toString(), "PGOPTIONS", forReplicationRole(config));
+  public static Map<String, String> environment(LocalServerSettings config, Address server)
+      throws IOException {
+    Map<String, String> variables = new TreeMap<>();
+    variables.put("PGPASSFILE", config.passFile().toString());
+    variables.put("PGOPTIONS", forReplicationRole(config));
+    config
+        .tlsDirectory()
+        .options(server)
+        .forEach((key, value) ->
+            variables.put("PG" + key.replace("_", "").toUpperCase(Locale.ROOT), value));
+    return variables;
   }
 
   static String forSuperuser(LocalServerSettings config) throws IOException {

@@ -17,6 +17,8 @@ import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.metrics.Page;
+import dev.primacy.postgres.datadir.TlsDirectory;
+import dev.primacy.postgres.process.Libc;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TlsFiles;
@@ -76,12 +78,101 @@ class TlsIT {
         .untilAsserted(() ->
             assertThat(String.join("\n", Run.of(cluster, "status").out()))
                 .contains("manager m2 expired 2 days ago", "agent demo/n3 expired 2 days ago"));
+    for (PlannedNode node : cluster.plan().nodes()) {
+      // An agent would keep the valid certificate. This lets that one expire.
+      Path served = new TlsDirectory(node.stateDir().resolve("tls")).certificate();
+      Files.write(
+          served,
+          Files.readAllBytes(cluster.plan().tls().resolve("agent-demo." + node.id() + ".pem")));
+    }
+    awaitOutput(
+        "check",
+        Stream.of("n1", "n2", "n3")
+            .map(node -> "PostgreSQL on " + node + ": its certificate or its CA expired")
+            .toArray(String[]::new));
     ManagerId leader = CLUSTER.testbed().leader();
     cluster.killManager(leader); // all connections to it begin anew
     cluster.startManager(leader);
     cluster.awaitManagers(RealCluster.RECOVERY_TIMEOUT);
     failOver(cluster);
     CLUSTER.requireAllRows(writer);
+  }
+
+  @Test
+  void postgresGetsTlsHostByHostWithAFailoverAtEachStep() throws Exception {
+    LocalCluster cluster = CLUSTER.cluster();
+    List<PlannedNode> nodes = cluster.plan().nodes();
+    awaitVerifiedStreams(); // a new cluster
+    AcknowledgedWriter writer = CLUSTER.startWriter();
+    for (PlannedNode node : nodes) {
+      setMode(node, "off");
+    }
+    for (PlannedNode node : nodes) {
+      awaitSql(node, "show ssl", "off");
+    }
+    for (PlannedNode node : nodes) {
+      var _ = cluster.resumeFailovers();
+      failOver(cluster);
+      var _ = CLUSTER.awaitSteady();
+      setMode(node, "auto");
+      awaitSql(node, "show ssl", "on");
+    }
+    awaitVerifiedStreams();
+    CLUSTER.requireAllRows(writer);
+    var _ = cluster.resumeFailovers();
+  }
+
+  @Test
+  void theConnectionStringsVerifyTheirServer() throws Exception {
+    LocalCluster cluster = CLUSTER.cluster();
+    var _ = CLUSTER.awaitSteady();
+    String roots = cluster.plan().tls().resolve(TlsFiles.ROOTS).toString();
+    String url =
+        Run.of(cluster, "dsn", "--for", "jdbc", "--database", "app", "--ca-file", roots)
+            .out()
+            .getFirst();
+    assertThat(url).contains("sslmode=verify-full");
+    DriverManager.getConnection(url, "app", cluster.connectionString().password()).close();
+  }
+
+  private static void setMode(PlannedNode node, String mode) throws IOException {
+    Files.writeString(
+        node.config(),
+        Files.readString(node.config())
+            .replaceFirst(
+                " postgres:\n( +tls: .*\n)?", " postgres:\n    tls: {mode: " + mode + "}\n"));
+    Libc.kill(Math.toIntExact(CLUSTER.cluster().agent(node.id()).orElseThrow().pid()), Libc.SIGHUP);
+  }
+
+  private static void awaitVerifiedStreams() {
+    var _ = CLUSTER.awaitSteady();
+    for (PlannedNode node : CLUSTER.cluster().plan().nodes()) {
+      awaitSql(
+          node, "select auth_method from pg_hba_file_rules where type = 'hostnossl'", "reject");
+      if (!node.id().equals(CLUSTER.primary())) {
+        awaitSql(
+            node,
+            "select status from pg_stat_wal_receiver where conninfo like '%verify-full%'",
+            "streaming");
+      }
+    }
+  }
+
+  private static void awaitSql(PlannedNode node, String query, String expected) {
+    await()
+        .atMost(RealCluster.SOON)
+        .pollInterval(Duration.ofMillis(300))
+        .untilAsserted(
+            () -> assertThat(CLUSTER.cluster().server(node.id()).sql(query)).isEqualTo(expected));
+  }
+
+  private static void awaitOutput(String command, String... parts) {
+    await()
+        .atMost(RealCluster.SOON)
+        .pollInterval(Duration.ofSeconds(1))
+        .untilAsserted(() ->
+            assertThat(String.join("\n", Run.of(CLUSTER.cluster(), command).out()))
+                .contains(parts));
   }
 
   @Test
@@ -252,7 +343,10 @@ class TlsIT {
       int days = holder.holder().role() == CertificateRole.OPERATOR ? 4 : 1;
       Files.setOwner(
           next.issue(
-              holder.holder(), List.of("localhost"), Instant.now().minus(Duration.ofDays(3)), days),
+              holder.holder(),
+              next.hostsOf(holder.holder()),
+              Instant.now().minus(Duration.ofDays(3)),
+              days),
           owner);
     }
   }

@@ -1,0 +1,138 @@
+package dev.primacy.agent.tls;
+
+import dev.primacy.os.WallClock;
+import java.security.GeneralSecurityException;
+import java.security.cert.PKIXBuilderParameters;
+import java.security.cert.TrustAnchor;
+import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAPublicKey;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Date;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import javax.net.ssl.CertPathTrustManagerParameters;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
+
+/**
+ * The certificate of a PostgreSQL server, as a node with these CAs sees it. Its date is judged
+ * apart from the rest, because a date alone must not stop replication.
+ *
+ * @param chain the certificate and its issuers; empty if the server has no TLS
+ */
+record ServerCertificate(List<X509Certificate> chain, List<X509Certificate> roots) {
+  private static final Duration SOON = Duration.ofDays(30);
+  private static final int FEWEST_RSA_BITS = 2048; // with fewer, PostgreSQL may not start
+
+  /** Says why this is not the server at {@code host}, whatever the date is. */
+  Optional<String> fault(String host) {
+    if (chain.isEmpty()) {
+      return Optional.of("it offers no TLS");
+    }
+    if (hasWeakKey()) {
+      return Optional.of("its RSA key has fewer than " + FEWEST_RSA_BITS + " bits");
+    }
+    if (path().isEmpty()) {
+      return Optional.of(
+          "its certificate is from a CA that this node does not trust (%s)"
+              .formatted(chain.getLast().getIssuerX500Principal()));
+    }
+    try {
+      validate();
+      return ServerNames.match(chain.getFirst(), host)
+          ? Optional.empty()
+          : Optional.of("its certificate lacks the name " + host);
+    } catch (GeneralSecurityException e) {
+      return Optional.of(
+          "its certificate is not valid for a server (%s)".formatted(e.getMessage()));
+    }
+  }
+
+  boolean hasWeakKey() {
+    return chain.getFirst().getPublicKey() instanceof RSAPublicKey key
+        && key.getModulus().bitLength() < FEWEST_RSA_BITS;
+  }
+
+  @SuppressWarnings("JavaUtilDate") // the JDK takes no Instant here
+  private void validate() throws GeneralSecurityException {
+    List<X509Certificate> path = path();
+    PKIXBuilderParameters parameters =
+        new PKIXBuilderParameters(Set.of(new TrustAnchor(path.getLast(), null)), null);
+    parameters.setRevocationEnabled(false);
+    parameters.setDate(Date.from(end()));
+    TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
+    factory.init(new CertPathTrustManagerParameters(parameters));
+    ((X509TrustManager) factory.getTrustManagers()[0])
+        .checkServerTrusted(path.toArray(X509Certificate[]::new), "UNKNOWN");
+  }
+
+  /** Returns the certificates up to a trusted, self-signed one, as OpenSSL needs it; or none. */
+  private List<X509Certificate> path() {
+    List<X509Certificate> path = new ArrayList<>();
+    Optional<X509Certificate> next = chain.stream().findFirst();
+    while (next.isPresent() && !path.contains(next.get())) {
+      X509Certificate last = next.get();
+      path.add(last);
+      if (roots.contains(last)
+          && last.getSubjectX500Principal().equals(last.getIssuerX500Principal())) {
+        return path;
+      }
+      next = issuer(last, roots).or(() -> issuer(last, chain));
+    }
+    return List.of();
+  }
+
+  private static Optional<X509Certificate> issuer(X509Certificate of, List<X509Certificate> among) {
+    return among.stream()
+        .filter(ca ->
+            ca.getSubjectX500Principal().equals(of.getIssuerX500Principal()) && hasSigned(ca, of))
+        .max(Comparator.comparing(ServerCertificate::endOf));
+  }
+
+  private static boolean hasSigned(X509Certificate ca, X509Certificate certificate) {
+    try {
+      certificate.verify(ca.getPublicKey());
+      return true;
+    } catch (GeneralSecurityException e) {
+      return false;
+    }
+  }
+
+  /** Returns when the certificate or one of its CAs expires. Only for one without a fault. */
+  Instant end() {
+    return Collections.min(path().stream().map(ServerCertificate::endOf).toList());
+  }
+
+  Instant begin() {
+    return Collections.max(path().stream().map(c -> c.getNotBefore().toInstant()).toList());
+  }
+
+  private static Instant endOf(X509Certificate certificate) {
+    return certificate.getNotAfter().toInstant();
+  }
+
+  Optional<String> wrongDate() {
+    Instant now = WallClock.now();
+    if (now.isBefore(begin())) {
+      return Optional.of("its certificate is not valid before " + begin());
+    }
+    return now.isBefore(end())
+        ? Optional.empty()
+        : Optional.of("its certificate or its CA expired at " + end());
+  }
+
+  /** Tools renew a short-lived certificate when a third of its time is left. That is not late. */
+  boolean endsSoon() {
+    return path().stream()
+        .anyMatch(one -> {
+          Duration left = Duration.between(WallClock.now(), endOf(one));
+          Duration whole = Duration.between(one.getNotBefore().toInstant(), endOf(one));
+          return left.compareTo(SOON) < 0 && left.compareTo(whole.dividedBy(4)) < 0;
+        });
+  }
+}

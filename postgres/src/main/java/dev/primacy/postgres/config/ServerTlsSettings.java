@@ -1,0 +1,115 @@
+package dev.primacy.postgres.config;
+
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.PostgresTls;
+import dev.primacy.postgres.session.OwnDatabase;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Decides which certificate PostgreSQL presents: that of {@code agent.postgres.tls}, or else one
+ * that the operator has set with PostgreSQL's own parameters, or else the agent's.
+ */
+public final class ServerTlsSettings {
+  private static final String CERTIFICATE = "ssl_cert_file";
+  private static final String KEY = "ssl_key_file";
+
+  private final LocalServerSettings config;
+  private final ConfigurationFiles files;
+
+  private ServerTlsSettings(LocalServerSettings config) {
+    this.config = config;
+    this.files = new ConfigurationFiles(config, config.dataDir());
+  }
+
+  /** Reads the server's configuration files; empty if Primacy leaves TLS alone. */
+  public static Optional<ServerTlsSettings> of(LocalServerSettings config) {
+    return config.tls().mode() == PostgresTls.Mode.OFF
+        ? Optional.empty()
+        : Optional.of(new ServerTlsSettings(config));
+  }
+
+  /** Returns the files of which PostgreSQL gets a copy; empty if its parameters name others. */
+  public Optional<PostgresTls.KeyFiles> source() {
+    // A first copy is always made, so that the operator can remove those parameters.
+    return isSetByParameters() && Files.exists(config.tlsDirectory().certificate())
+        ? Optional.empty()
+        : config.tls().own().or(config.tls()::agent);
+  }
+
+  /** Returns the files with the trusted CAs. */
+  public List<Path> authorities() {
+    List<Path> all = new ArrayList<>(config.tls().authorities());
+    if (isSetByParameters()) {
+      named("ssl_ca_file").ifPresent(all::add);
+    }
+    return all;
+  }
+
+  /** Applications may verify such a certificate, so Primacy does not replace it. */
+  private boolean isSetByParameters() {
+    Optional<Boolean> isOn = files.setByOperator("ssl").map(v -> v.matches("(?i)on|1|[ty].*"));
+    // Debian writes a self-signed certificate into every new postgresql.conf.
+    return config.tls().own().isEmpty()
+        && named(CERTIFICATE)
+            .map(file ->
+                !file.endsWith("ssl-cert-snakeoil.pem") && isOn.orElse(Files.isReadable(file)))
+            .orElseGet(
+                () -> isOn.orElse(false) && Files.exists(config.dataDir().resolve("server.crt")));
+  }
+
+  private Optional<Path> named(String parameter) {
+    return files
+        .setByOperator(parameter)
+        .flatMap(name -> ConfigurationFiles.resolve(config.dataDir(), name).findFirst());
+  }
+
+  public Map<String, String> settings() {
+    if (isSetByParameters()) {
+      return Map.of("ssl", "on");
+    }
+    Path copy = config.tlsDirectory().certificate();
+    return source().isPresent() && Files.exists(copy)
+        ? Map.of("ssl", "on", CERTIFICATE, copy.toString(), KEY, copy.toString())
+        : Map.of();
+  }
+
+  /** Returns a comment that changes with the certificate, so that a renewal causes a reload. */
+  String renewalMark() {
+    List<Path> used =
+        !isSetByParameters()
+            ? List.of(config.tlsDirectory().certificate())
+            : List.of(
+                named(CERTIFICATE).orElse(config.dataDir().resolve("server.crt")),
+                named(KEY).orElse(config.dataDir().resolve("server.key")));
+    return "# The certificate's files were changed at %s.\n"
+        .formatted(
+            used.stream().map(file -> Instant.ofEpochMilli(file.toFile().lastModified())).toList());
+  }
+
+  /** Returns the client rules of the replication role. */
+  static List<String> clientRules(LocalServerSettings config) throws IOException {
+    boolean required = config.tlsDirectory().isRequired();
+    List<String> rules = new ArrayList<>();
+    for (String database : List.of("replication", OwnDatabase.NAME)) {
+      rules.add(
+          "%s %s \"%s\" all scram-sha-256"
+              .formatted(required ? "hostssl" : "host", database, config.replication().user()));
+    }
+    if (required) {
+      rules.add(rejection(config));
+    }
+    return rules;
+  }
+
+  /** Returns the rule without which a later, general one would admit the role in clear text. */
+  public static String rejection(LocalServerSettings config) {
+    return "hostnossl all,replication \"%s\" all reject".formatted(config.replication().user());
+  }
+}

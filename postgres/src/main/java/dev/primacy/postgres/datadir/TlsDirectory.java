@@ -1,0 +1,92 @@
+package dev.primacy.postgres.datadir;
+
+import dev.primacy.core.id.Address;
+import dev.primacy.os.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The part of the agent's state that says how this node secures replication. Every connection with
+ * the replication password takes its options from here.
+ */
+public record TlsDirectory(Path path) {
+  public static final String VERIFY = "verify-full";
+
+  private static final String OPTIONAL = "optional\n";
+
+  /** Returns the checked copy of the key and the certificate that PostgreSQL presents. */
+  public Path certificate() {
+    return path.resolve("server.pem");
+  }
+
+  /** Returns the checked copy of all trusted CAs. */
+  public Path roots() {
+    return path.resolve("roots.pem");
+  }
+
+  /** Returns whether it was ever decided if this node requires TLS. */
+  public boolean isDecided() {
+    return Files.exists(decision());
+  }
+
+  /** Returns whether this node verifies other servers, and admits replication only with TLS. */
+  public boolean isRequired() throws IOException {
+    return !DurableFiles.read(decision()).orElse(OPTIONAL).equals(OPTIONAL);
+  }
+
+  public void require(boolean required) throws IOException {
+    Files.createDirectories(path);
+    if (DurableFiles.ensure(decision(), required ? "required\n" : OPTIONAL)) {
+      DurableFiles.syncDirectory(DurableFiles.parentOf(path));
+    }
+  }
+
+  private Path decision() {
+    return path.resolve("replication");
+  }
+
+  /** Notes whether the date is wrong in a server's certificate, whose CA and name are right. */
+  public void noteExpired(Address server, boolean expired) throws IOException {
+    if (expired) {
+      DurableFiles.ensure(expiryNote(server), "");
+    } else {
+      DurableFiles.delete(expiryNote(server));
+    }
+  }
+
+  private Path expiryNote(Address server) {
+    return path.resolve("expired-" + server);
+  }
+
+  /** Returns libpq's options for a connection to this server. They always have the same keys. */
+  public SortedMap<String, String> options(Address server) throws IOException {
+    // If the file with the CAs exists, libpq verifies in every mode.
+    Path noRoots = path.resolve("none");
+    if (!isRequired()) {
+      return options("prefer", noRoots, "prefer");
+    }
+    // libpq cannot overlook a date, and commits would wait for ever for a standby that it locks
+    // out. With channel binding, the server proves that it knows the role's secret instead.
+    return Files.exists(expiryNote(server))
+        ? options("require", noRoots, "require")
+        : verifyingOptions();
+  }
+
+  private SortedMap<String, String> options(String mode, Path roots, String binding) {
+    SortedMap<String, String> options = new TreeMap<>();
+    options.put("sslmode", mode);
+    options.put("sslrootcert", roots.toString());
+    options.put("channel_binding", binding);
+    // libpq would look in the home directory, and fail if it may not read that.
+    options.put("sslcert", path.resolve("none").toString());
+    options.put("gssencmode", "disable"); // Kerberos would be used instead of TLS
+    return options;
+  }
+
+  public SortedMap<String, String> verifyingOptions() {
+    return options(VERIFY, roots(), "prefer");
+  }
+}
