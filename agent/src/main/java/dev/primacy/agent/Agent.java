@@ -83,6 +83,7 @@ public final class Agent implements AutoCloseable {
           Thread.ofPlatform().name("redial").daemon().factory());
   private final HttpServer http;
   private final Optional<HttpServer> health;
+  private volatile Optional<HttpServer> loopback = Optional.empty();
   private final PrimaryEvidence evidence = new PrimaryEvidence();
   private final AcknowledgedCommitProbe commits;
   private final RefusalsByManagers refusals;
@@ -296,6 +297,7 @@ public final class Agent implements AutoCloseable {
     scheduler.shutdownNow();
     http.stop(0);
     health.ifPresent(port -> port.stop(0));
+    loopback.ifPresent(port -> port.stop(0));
     commits.close();
     role.close();
     leases.close();
@@ -416,5 +418,23 @@ public final class Agent implements AutoCloseable {
         AgentMessage.newBuilder().setReport(ReportMapper.write(report, details)).build();
     sendToAll(link -> link.report(message));
     role.reported(report);
+  }
+
+  /**
+   * Also answers {@code curl localhost:8008}. Only for the only agent of a host: otherwise the
+   * caller would not know which one answers.
+   */
+  public void serveHealthOnLoopback() {
+    Address own = settings.health().orElse(settings.http());
+    if (own.isLoopback()) {
+      return;
+    }
+    try {
+      loopback =
+          Optional.of(AgentPages.serveHealth(new Address("127.0.0.1", own.port()), this::checks));
+    } catch (IOException e) {
+      // The agent listens on all addresses already, or another program has the port.
+      LOGGER.debug("there is no port for health checks on loopback", e);
+    }
   }
 }

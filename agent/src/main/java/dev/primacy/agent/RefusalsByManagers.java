@@ -62,6 +62,7 @@ final class RefusalsByManagers {
           NAME_TAKEN,
           BAD_MESSAGE,
           NOT_READY,
+          TOO_EARLY,
           STALE,
           OUTCOME_UNKNOWN,
           OVERLOADED,

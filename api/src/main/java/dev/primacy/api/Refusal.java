@@ -47,6 +47,8 @@ public record Refusal(Reason reason, String message, Map<String, String> details
     NODE_CLAIMED_TWICE(Status.Code.FAILED_PRECONDITION),
     /** Something else must be done first. The message says what. */
     NOT_READY(Status.Code.FAILED_PRECONDITION),
+    /** Nothing was changed, and the obstacle may end by itself: try again. */
+    TOO_EARLY(Status.Code.FAILED_PRECONDITION),
     /** The cluster has changed since the caller read its state. */
     STALE(Status.Code.ABORTED),
     /** The call may or may not have taken effect: check before trying again. */

@@ -26,7 +26,7 @@ public final class HttpPort {
     SSLContext context = tls.get().context(EnumSet.allOf(CertificateRole.class));
     HttpsServer server = HttpsServer.create(address, BACKLOG);
     server.setHttpsConfigurator(
-        new HttpsConfigurator(context) {
+        new HttpsConfigurator(PlainHttpNotice.addTo(context)) {
           @Override
           public void configure(HttpsParameters connection) {
             SSLParameters parameters = context.getDefaultSSLParameters();

@@ -3,6 +3,7 @@ package dev.primacy.cli;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.operatorclient.GrpcPreloader;
 import java.io.PrintWriter;
 import java.util.Arrays;
 import java.util.List;
@@ -27,15 +28,30 @@ public final class Main {
     GRPC.setLevel(Level.OFF);
     RATIS.setLevel(Level.WARNING);
     LibraryLogLimit.install();
-    System.exit(run(arguments, CommandContext.ofProcess()));
+    if (arguments.length > 0 && List.of("status", "list").contains(arguments[0])) {
+      GrpcPreloader.start();
+    }
+    int code = run(arguments, CommandContext.ofProcess());
+    GrpcPreloader.await();
+    System.exit(code);
   }
 
   /** Runs one command, and returns its exit code. */
   public static int run(String[] arguments, CommandContext shell) {
-    int code = commandLine(shell, RootCommand.subcommandsFor(arguments)).execute(arguments);
+    int code = execute(List.of(arguments), shell);
     shell.out().flush();
     // If the output could not be written (full disk, closed pipe), the command has failed.
     return code == ExitCode.OK && shell.out().checkError() ? Exit.FAILED.code() : code;
+  }
+
+  private static int execute(List<String> typed, CommandContext shell) {
+    try {
+      List<String> words = PatroniWords.withOurCommand(typed);
+      CommandLine line = commandLine(shell, RootCommand.subcommandsFor(words));
+      return line.execute(PatroniWords.withOurOptions(words, line).toArray(String[]::new));
+    } catch (CommandFailure e) {
+      return failed(e, shell);
+    }
   }
 
   static CommandLine commandLine(CommandContext shell) {
@@ -66,11 +82,9 @@ public final class Main {
 
   private static String sentence(ParameterException e) {
     String message = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
-    if (e instanceof UnmatchedArgumentException unmatched) {
-      return unmatched.getSuggestions().stream()
-          .findFirst()
-          .map(word -> "%s; did you mean '%s'?".formatted(message, word))
-          .orElse(message);
+    if (e instanceof UnmatchedArgumentException unmatched && !unmatched.getUnmatched().isEmpty()) {
+      return UnknownWord.sentence(
+          unmatched.getUnmatched().getFirst(), e.getCommandLine().getCommandSpec());
     }
     return message;
   }

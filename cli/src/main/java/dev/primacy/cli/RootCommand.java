@@ -87,8 +87,8 @@ final class RootCommand implements Runnable {
    * Returns the subcommand that the arguments name, or else all. Reading the options of all would
    * delay each start.
    */
-  static List<Class<?>> subcommandsFor(String[] arguments) {
-    String first = arguments.length == 0 ? "" : arguments[0];
+  static List<Class<?>> subcommandsFor(List<String> arguments) {
+    String first = arguments.isEmpty() ? "" : arguments.getFirst();
     return SUBCOMMANDS.stream()
         .filter(type -> type.getAnnotation(Command.class).name().equals(first))
         .findFirst()

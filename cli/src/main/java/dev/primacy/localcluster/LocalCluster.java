@@ -477,6 +477,7 @@ public final class LocalCluster implements AutoCloseable {
     synchronized (this) {
       if (managers != null) {
         managers.close();
+        managers = null;
       }
     }
     ports.close();

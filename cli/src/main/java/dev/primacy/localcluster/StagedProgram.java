@@ -22,7 +22,12 @@ import java.util.stream.Stream;
 final class StagedProgram {
 
   private static final List<String> LAUNCHER_FILES =
-      List.of("primacy", "lib/jvm.options", "lib/daemon.options", "lib/run-and-cache");
+      List.of(
+          "primacy",
+          "lib/jvm.options",
+          "lib/daemon.options",
+          "lib/command.options",
+          "lib/run-and-cache");
   // Tests name the build directory of `cli` here, because no start-up cache fits their class path.
   private static final String PROGRAM = "primacy.program";
 

@@ -22,14 +22,22 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
+import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -43,6 +51,7 @@ public final class ManagerClient implements AutoCloseable {
   private static final Duration FIRST_TRY = Duration.ofSeconds(2);
   private static final Duration REPAIR = Duration.ofSeconds(20);
   private static final Duration PAUSE = Duration.ofMillis(200);
+  private static final Duration LONG_PAUSE = Duration.ofSeconds(1);
   private static final int LARGEST_ANSWER = 64 << 20;
 
   private final List<Address> addresses;
@@ -52,6 +61,9 @@ public final class ManagerClient implements AutoCloseable {
 
   // The manager that answered last is asked first.
   private final List<Address> askingOrder;
+  // gRPC's shared threads outlive their channels, and an exiting JVM would wait 300 ms for them.
+  private final EventLoopGroup network;
+  private Consumer<String> progress = _ -> {};
   private Duration oneTry;
   private Optional<String> defaultCluster = Optional.empty();
 
@@ -89,6 +101,10 @@ public final class ManagerClient implements AutoCloseable {
    * @param tls the operator's certificate
    */
   public ManagerClient(List<Address> addresses, Duration timeout, Optional<TlsFiles> tls) {
+    GrpcPreloader.await();
+    this.network =
+        new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory("managers", true), NioIoHandler.newFactory());
     this.addresses = List.copyOf(addresses);
     this.timeout = timeout;
     this.askingOrder = new ArrayList<>(addresses);
@@ -99,6 +115,12 @@ public final class ManagerClient implements AutoCloseable {
   /** Sets the cluster that is meant if a command names none. */
   public ManagerClient withDefaultCluster(Optional<String> cluster) {
     defaultCluster = cluster;
+    return this;
+  }
+
+  /** Sets the listener that is told why a request waits. */
+  public ManagerClient withProgress(Consumer<String> listener) {
+    progress = listener;
     return this;
   }
 
@@ -236,6 +258,8 @@ public final class ManagerClient implements AutoCloseable {
   private <T> T ask(Function<ManagedChannel, T> question, Kind kind) {
     long deadline = System.nanoTime() + timeout.toNanos();
     Optional<String> unknown = Optional.empty();
+    long quietUntil = System.nanoTime() + LONG_PAUSE.toNanos();
+    Set<String> said = new TreeSet<>();
     while (true) {
       List<String> unreachable = new ArrayList<>();
       Optional<Refusal> notNow = Optional.empty();
@@ -269,6 +293,9 @@ public final class ManagerClient implements AutoCloseable {
             isSilent |= silent;
           }
         }
+        if (isEarly(notNow)) {
+          break; // every manager would pass on the same answer of the leader
+        }
       }
       boolean isOver = deadline - System.nanoTime() < PAUSE.toNanos();
       if (isOver && unknown.isPresent()) {
@@ -276,16 +303,36 @@ public final class ManagerClient implements AutoCloseable {
         throw new CommandFailure(Exit.STILL_RUNNING, unknown.get());
       }
       if (notNow.isEmpty() && unknown.isEmpty() && (isOver || !isSilent)) {
+        oneTry = withinTimeout(FIRST_TRY);
         throw noManager(unreachable, isSilent);
       }
       if (isOver) {
-        throw new CommandFailure(Exit.FAILED, sentence(notNow.orElseThrow()));
+        throw new CommandFailure(
+            Exit.FAILED, sentence(notNow.orElseThrow()) + (isEarly(notNow) ? toWaitLonger() : ""));
+      }
+      if (isEarly(notNow) || System.nanoTime() - quietUntil > 0) {
+        notNow
+            .map(refusal ->
+                refusal.reason() == Refusal.Reason.NO_LEADER
+                    ? "the managers have no leader yet"
+                    : sentence(refusal))
+            .filter(said::add)
+            .ifPresent(why ->
+                progress.accept("waiting for up to %d s: %s".formatted(timeout.toSeconds(), why)));
       }
       if (isSilent) {
         oneTry = withinTimeout(oneTry.multipliedBy(2));
       }
-      pause();
+      pause(isEarly(notNow) ? LONG_PAUSE : PAUSE);
     }
+  }
+
+  private static boolean isEarly(Optional<Refusal> refusal) {
+    return refusal.filter(each -> each.reason() == Refusal.Reason.TOO_EARLY).isPresent();
+  }
+
+  private String toWaitLonger() {
+    return "; to wait longer: --timeout %ds".formatted(timeout.toSeconds() * 4);
   }
 
   private <T> Try<T> ask(Address address, Function<ManagedChannel, T> question, Kind kind) {
@@ -323,7 +370,8 @@ public final class ManagerClient implements AutoCloseable {
         case CANCELLED -> new Try.Unreachable<>("it stopped before it answered", false);
         // In a new group, a manager serves only the other managers until all of them answer.
         case UNIMPLEMENTED ->
-            new Try.Unreachable<>("it waits for the other managers, or has another version", false);
+            new Try.Unreachable<>(
+                "it waits for the other managers, or has another version", kind == Kind.CHANGE);
         case OK,
             UNKNOWN,
             INVALID_ARGUMENT,
@@ -362,7 +410,7 @@ public final class ManagerClient implements AutoCloseable {
 
   private static <T> Try<T> refused(Refusal refusal) {
     return switch (refusal.reason()) {
-      case NO_LEADER, NOT_LEADER, OVERLOADED -> new Try.NotNow<>(refusal);
+      case NO_LEADER, NOT_LEADER, OVERLOADED, TOO_EARLY -> new Try.NotNow<>(refusal);
       case OUTCOME_UNKNOWN -> new Try.Unknown<>(sentence(refusal));
       case UNKNOWN_CLUSTER,
           UNKNOWN_NODE,
@@ -395,9 +443,8 @@ public final class ManagerClient implements AutoCloseable {
     if (isSilent) {
       return new CommandFailure(
           Exit.NO_MANAGER,
-          ("no manager answers: %s; their hosts may be overloaded, down or cut off;"
-                  + " to wait longer: --timeout %d")
-              .formatted(String.join(", ", unreachable), timeout.toSeconds() * 4));
+          "no manager answers within %d s: %s; they may well be running, if their hosts, this host or the network are slow%s"
+              .formatted(timeout.toSeconds(), String.join(", ", unreachable), toWaitLonger()));
     }
     String tls =
         credentials instanceof TlsChannelCredentials
@@ -405,7 +452,7 @@ public final class ManagerClient implements AutoCloseable {
             : "; managers that use TLS need your certificate (--certificates DIR, or PRIMACY_CERTIFICATES)";
     return new CommandFailure(
         Exit.NO_MANAGER,
-        "no manager answers: %s; start the managers, or give other addresses with --managers"
+        "no manager answers: %s; to see whether they run, on their hosts: systemctl status primacy-manager; or give other addresses with --managers"
                 .formatted(String.join(", ", unreachable))
             + tls);
   }
@@ -420,6 +467,8 @@ public final class ManagerClient implements AutoCloseable {
             address.toString(),
             _ ->
                 NettyChannelBuilder.forAddress(address.host(), address.port(), credentials)
+                    .eventLoopGroup(network)
+                    .channelType(NioSocketChannel.class)
                     .maxInboundMessageSize(LARGEST_ANSWER)
                     .build());
     // Without this, gRPC would wait longer and longer before it tries a lost manager again.
@@ -427,9 +476,9 @@ public final class ManagerClient implements AutoCloseable {
     return channel;
   }
 
-  private static void pause() {
+  private static void pause(Duration time) {
     try {
-      Thread.sleep(PAUSE);
+      Thread.sleep(time);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new CommandFailure(Exit.FAILED, "interrupted");
@@ -439,5 +488,13 @@ public final class ManagerClient implements AutoCloseable {
   @Override
   public void close() {
     channels.values().forEach(ManagedChannel::shutdownNow);
+    try {
+      for (ManagedChannel channel : channels.values()) {
+        var _ = channel.awaitTermination(PAUSE.toMillis(), TimeUnit.MILLISECONDS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    var _ = network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
   }
 }

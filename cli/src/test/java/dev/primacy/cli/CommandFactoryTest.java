@@ -164,9 +164,9 @@ final class CommandFactoryTest {
 
   @Test
   void reinitReplacesAStandbysDataAndMayBeRepeated() {
-    assertThat(run("reinit", "n3", "--yes")).isZero();
+    assertThat(run("reinit", "n3", "--yes", "--wait", "0")).isZero();
     assertThat(manager.lastRequest()).isEqualTo("cluster: \"orders\" node: \"n3\"");
-    assertThat(run("reinit", "orders", "n3", "--yes")).isZero();
+    assertThat(run("reinit", "orders", "n3", "--yes", "--wait", "0")).isZero();
     assertThat(out())
         .isEqualTo(
             """

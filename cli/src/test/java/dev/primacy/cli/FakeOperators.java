@@ -105,6 +105,10 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
     refusal = Optional.of(Refusal.of(reason, message));
   }
 
+  void acceptAgain() {
+    refusal = Optional.empty();
+  }
+
   /** Takes every request from now on, and answers none. */
   void fallSilent() {
     isSilent = true;

@@ -292,4 +292,11 @@ final class LauncherTest {
         ? List.of()
         : List.of(names).stream().map(name -> name.substring(name.lastIndexOf('.') + 1)).toList();
   }
+
+  @Test
+  void aStatusThatNeverEndsIsNotRepeatedInTheBackground() throws Exception {
+    sandbox.installation().java("runtime", "25.0.1", "echo $PPID");
+    assertThat(sandbox.run("primacy", "status", "-w").out().strip())
+        .isEqualTo(Long.toString(ProcessHandle.current().pid()));
+  }
 }

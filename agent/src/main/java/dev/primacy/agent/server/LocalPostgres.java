@@ -1,6 +1,7 @@
 package dev.primacy.agent.server;
 
 import dev.primacy.agent.copy.CloneSlots;
+import dev.primacy.agent.copy.CopyProgress;
 import dev.primacy.agent.lifecycle.ClosedStandbyPromotion;
 import dev.primacy.agent.lifecycle.ClusterBootstrapper;
 import dev.primacy.agent.lifecycle.IncompleteWalRecordRemover;
@@ -26,7 +27,6 @@ import dev.primacy.agent.settings.RevertedSettings;
 import dev.primacy.agent.settings.WalRetention;
 import dev.primacy.agent.tls.TlsWatch;
 import dev.primacy.api.v1.ConfigurationChecked;
-import dev.primacy.api.v1.Copying;
 import dev.primacy.api.v1.NodeReload;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.cluster.ClusterConfiguration;
@@ -109,7 +109,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private volatile Optional<Goal.Paused> pause = Optional.empty();
   private Optional<ShutdownSupervisor> shutdown = Optional.empty();
   private volatile long askedToStop; // an incarnation
-  private volatile Optional<Copying> copying = Optional.empty();
+  private final CopyProgress copying = new CopyProgress();
   private volatile ServerDetails details = ServerDetails.getDefaultInstance();
   private volatile Optional<String> trouble = Optional.empty();
 
@@ -142,7 +142,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     this.cloneSlots = new CloneSlots(config);
     this.rebuilder =
         new StandbyRebuilder(
-            instance, observations, cloneSlots, done -> copying = Optional.of(done));
+            instance, observations, cloneSlots, done -> copying.note(done, System.nanoTime()));
     this.promoter = new StandbyPromoter(instance);
     this.standbySignal = new PausedStandbySignal(instance.directory());
     this.checkpoints = new Checkpoints(config);
@@ -177,7 +177,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       ServerDetails.Builder found = collector.details().toBuilder();
       tls.checkIfDue(facts.server());
       found.addAllFindings(tls.findings());
-      copying.ifPresent(found::setCopying);
+      copying.at(System.nanoTime()).ifPresent(found::setCopying);
       found.setConfigurationVersion(hostSettings.configurationVersion(facts));
       configuration.finding().ifPresent(found::addFindings);
       details = found.addAllFindings(hostSettings.findings(facts)).build();
@@ -427,7 +427,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     } catch (IOException | SQLException e) {
       return EffectOutcome.failed(String.valueOf(e.getMessage()));
     } finally {
-      copying = Optional.empty();
+      copying.end();
     }
   }
 

@@ -138,7 +138,7 @@ public final class ClusterCommand implements Runnable {
               : "each commit waits for %d synchronous standby%s"
                       .formatted(policy.getRequired(), policy.getRequired() == 1 ? "" : "s")
                   + degrade(policy);
-      return "cluster %s is created: %s. Now start its agents: primacy agent"
+      return "cluster %s is created: %s. Now start its agents: systemctl enable --now primacy-agent"
           .formatted(created.getCluster(), rule);
     }
 

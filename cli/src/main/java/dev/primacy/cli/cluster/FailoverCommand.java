@@ -10,6 +10,7 @@ import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
+import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.output.ForcedFailoverText;
 import dev.primacy.core.candidate.OperatorStatement;
 import dev.primacy.operatorclient.CommandFailure;
@@ -65,8 +66,9 @@ public final class FailoverCommand extends FormattedCommand {
 
   @Option(
       names = "--wait",
-      paramLabel = "SECONDS",
-      defaultValue = "120",
+      paramLabel = "TIME",
+      converter = Seconds.class,
+      defaultValue = "120s",
       description =
           "How long to wait for the result. The failover continues anyway. Default:"
               + " ${DEFAULT-VALUE}.")

@@ -1,12 +1,15 @@
 package dev.primacy.cli.cluster;
 
+import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions;
+import dev.primacy.cli.command.Seconds;
 import dev.primacy.operatorclient.ManagerClient;
+import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -26,6 +29,14 @@ public final class ReinitCommand extends FormattedCommand {
   @Option(names = "--yes", description = "Do not ask for confirmation.")
   private boolean yes;
 
+  @Option(
+      names = "--wait",
+      paramLabel = "TIME",
+      converter = Seconds.class,
+      description =
+          "How long to show the progress; 0 only sends the request. The copy continues anyway. Default: until the standby streams.")
+  private int wait = Integer.MAX_VALUE;
+
   ReinitCommand(CommandContext context) {
     super(context);
   }
@@ -38,15 +49,25 @@ public final class ReinitCommand extends FormattedCommand {
             .setCluster(target.clusterFrom(managers))
             .setNode(node)
             .build();
-    ConfirmationPrompt.ask(context, yes, "Replace all data of %s by a copy?".formatted(node));
+    RebuildFollower rebuild = new RebuildFollower(managers, request.getCluster(), node, context);
+    var _ = rebuild.status(); // refuses a wrong name before the question
+    ConfirmationPrompt.ask(
+        context,
+        yes,
+        "Replace all data of %s in %s by a copy?".formatted(node, request.getCluster()));
+    NodeStatus before = rebuild.status();
     ReinitNodeResponse answer = managers.change(operator -> operator.reinitNode(request));
-    print(answer, () -> List.of(sentence(answer)));
-  }
-
-  private String sentence(ReinitNodeResponse answer) {
-    return (answer.getUnderWay()
-            ? "%s: its data are already being replaced; to see the progress: primacy status"
-            : "%s: its data will be replaced by a copy; to see the progress: primacy status")
-        .formatted(target.node());
+    String begun =
+        node
+            + (answer.getUnderWay()
+                ? ": its data are already being replaced"
+                : ": its data will be replaced by a copy");
+    if (wait == 0) {
+      print(answer, () -> List.of(begun + "; to see the progress: primacy status"));
+      return;
+    }
+    context.say(begun + "; Ctrl-C does not stop that");
+    rebuild.follow(before, Duration.ofSeconds(wait));
+    print(answer, () -> List.of(node + " has a new copy, and streams again"));
   }
 }

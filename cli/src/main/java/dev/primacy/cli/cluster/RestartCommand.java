@@ -15,6 +15,7 @@ import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
+import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.output.ServerFindingText;
 import dev.primacy.cli.terminal.Amounts;
 import dev.primacy.operatorclient.CommandFailure;
@@ -57,7 +58,8 @@ public final class RestartCommand extends RemoteCommand {
 
   @Option(
       names = "--wait",
-      paramLabel = "SECONDS",
+      paramLabel = "TIME",
+      converter = Seconds.class,
       defaultValue = "120",
       description = "How long to wait for each node. Default: ${DEFAULT-VALUE}.")
   private int wait;

@@ -2,12 +2,16 @@ package dev.primacy.cli.cluster;
 
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
+import dev.primacy.api.v1.Phase;
+import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.FormattedCommand;
+import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
+import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.output.OperationProblemText;
 import dev.primacy.cli.output.WriteGapText;
 import dev.primacy.operatorclient.CommandFailure;
@@ -15,6 +19,7 @@ import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -40,6 +45,12 @@ public final class SwitchoverCommand extends FormattedCommand {
   private String to = "";
 
   @Option(
+      names = "--from",
+      paramLabel = "NODE",
+      description = "Do nothing unless this node is the primary.")
+  private String from = "";
+
+  @Option(
       names = "--dry-run",
       description = "Only show what prevents the switchover, and what it would cost.")
   private boolean dryRun;
@@ -49,8 +60,9 @@ public final class SwitchoverCommand extends FormattedCommand {
 
   @Option(
       names = "--wait",
-      paramLabel = "SECONDS",
-      defaultValue = "120",
+      paramLabel = "TIME",
+      converter = Seconds.class,
+      defaultValue = "120s",
       description =
           "How long to wait until the target is ready (at most 60 s), and then for the result."
               + " A switchover that has begun continues anyway. Default:"
@@ -64,7 +76,12 @@ public final class SwitchoverCommand extends FormattedCommand {
   @Override
   public void run(ManagerClient managers) {
     String name = cluster.nameFrom(managers);
-    SwitchoverResponse plan = new SwitchoverRequests(managers, name, "", to).dryRun();
+    SwitchoverResponse plan = plan(managers, name);
+    if (!from.isEmpty() && !from.equals(plan.getFrom())) {
+      throw new CommandFailure(
+          Exit.FAILED,
+          "the primary is %s, not %s; nothing was done".formatted(plan.getFrom(), from));
+    }
     if (plan.getFrom().equals(plan.getTo())) {
       context.out().println(plan.getTo() + " is already primary; nothing was done");
       return;
@@ -98,6 +115,38 @@ public final class SwitchoverCommand extends FormattedCommand {
         name,
         new SwitchoverRequests(managers, name, plan.getFrom(), to)
             .send(Duration.ofSeconds(seconds)));
+  }
+
+  /** Returns what a switchover would do, once any other change of the primary has ended. */
+  private SwitchoverResponse plan(ManagerClient managers, String name) {
+    SwitchoverRequests requests = new SwitchoverRequests(managers, name, "", to);
+    boolean isEarly = !dryRun && !isSteady(managers, name);
+    SwitchoverResponse first = requests.dryRun();
+    if (!isEarly || first.getOperation() != 0) {
+      return first;
+    }
+    int seconds = Math.min(wait, SECONDS_FOR_OBSTACLES);
+    context.say(
+        "waiting for up to %d s: another failover or switchover is under way".formatted(seconds));
+    if (new Poller(Duration.ofSeconds(seconds))
+        .until(() -> Optional.of(name).filter(_ -> isSteady(managers, name)))
+        .isEmpty()) {
+      throw new CommandFailure(
+          Exit.FAILED,
+          "the other operation has not ended, so nothing was done; to see why: primacy status");
+    }
+    SwitchoverResponse now = requests.dryRun();
+    if (to.isEmpty() && !now.getFrom().equals(first.getFrom())) {
+      // The operator wanted the primary off its old node, and not a second pause of the writes.
+      throw refusal(now.toBuilder().setTo(now.getFrom()).build());
+    }
+    return now;
+  }
+
+  private static boolean isSteady(ManagerClient managers, String name) {
+    StatusRequest request = StatusRequest.newBuilder().setCluster(name).build();
+    return managers.leader(operator -> operator.status(request)).getClustersList().stream()
+        .allMatch(status -> status.getPhase() == Phase.PHASE_STEADY);
   }
 
   private static CommandFailure refusal(SwitchoverResponse answer) {

@@ -48,9 +48,11 @@ public final class RemoteOptions {
 
   @Option(
       names = "--timeout",
-      paramLabel = "SECONDS",
-      defaultValue = "20",
-      description = "How long to wait for an answer. Default: ${DEFAULT-VALUE}.")
+      paramLabel = "TIME",
+      converter = Seconds.class,
+      defaultValue = "20s",
+      description =
+          "How long to wait for an answer, or while it is too early for the request. Default: ${DEFAULT-VALUE}.")
   private int timeout;
 
   @Option(
@@ -74,6 +76,7 @@ public final class RemoteOptions {
       throw new CommandFailure(Exit.USAGE, "--timeout must be 1 or more seconds");
     }
     return new ManagerClient(addresses(), Duration.ofSeconds(timeout), certificate())
+        .withProgress(shell::say)
         .withDefaultCluster(installation().cluster());
   }
 

@@ -38,6 +38,7 @@ public record ClientFile(
         HostConfiguration.text(file, findings)
             .flatMap(text -> Yaml.file(file.toString(), text.isBlank() ? "{}" : text, findings))
             .map(root -> Section.of(root, reading))
+            .filter(top -> !isOfPatroni(top, findings))
             .map(top ->
                 describesHost(top) ? ofHost(file, top) : ofClient(file, top, home(environment)));
     if (read.isPresent() && read.get().managers().isEmpty()) {
@@ -48,6 +49,14 @@ public record ClientFile(
           "list their gRPC addresses, as in managers: [pg1:7400, pg2:7400, pg3:7400]");
     }
     return HostConfiguration.result(read, findings);
+  }
+
+  private static boolean isOfPatroni(Section top, ConfigurationProblems findings) {
+    boolean isOfPatroni = Stream.of("scope", "restapi", "ctl").anyMatch(top.names()::contains);
+    if (isOfPatroni) {
+      findings.add(top.place(), "", "is a file of Patroni", "leave it out: Primacy finds its own");
+    }
+    return isOfPatroni;
   }
 
   private static boolean describesHost(Section top) {

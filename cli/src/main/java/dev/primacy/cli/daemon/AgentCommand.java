@@ -54,6 +54,9 @@ public final class AgentCommand implements Runnable {
       agents.add(agent);
       DaemonCommand.closeOnSignal(agent::stop);
     }
+    if (agents.size() == 1) {
+      agents.getFirst().serveHealthOnLoopback();
+    }
     ReloadSignal.onSignal(() -> reload(agents));
     // If one agent ends, the process ends, so that its service manager restarts all of them.
     return "the agent ended: "

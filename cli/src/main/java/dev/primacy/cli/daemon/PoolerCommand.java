@@ -2,6 +2,7 @@ package dev.primacy.cli.daemon;
 
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.RemoteOptions;
+import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.cli.logging.ProcessLog;
 import dev.primacy.operatorclient.CommandFailure;
@@ -109,8 +110,9 @@ public final class PoolerCommand implements Runnable {
 
     @Option(
         names = "--hold",
-        paramLabel = "SECONDS",
-        defaultValue = "30",
+        paramLabel = "TIME",
+        converter = Seconds.class,
+        defaultValue = "30s",
         description = "How long clients wait for a new primary at most. Default: ${DEFAULT-VALUE}.")
     private int hold;
 

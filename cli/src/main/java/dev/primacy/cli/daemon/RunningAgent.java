@@ -26,6 +26,7 @@ final class RunningAgent implements AutoCloseable {
   private final Runnable readHostFile;
   private AgentSettings settings;
   private @Nullable Agent agent;
+  private boolean servesLoopback;
 
   private RunningAgent(AgentSettings settings, Runnable onLoopPass, Runnable readHostFile) {
     this.readHostFile = readHostFile;
@@ -49,6 +50,9 @@ final class RunningAgent implements AutoCloseable {
     nameInLog();
     Agent started = Agent.start(settings, onLoopPass, readHostFile);
     agent = started;
+    if (servesLoopback) {
+      started.serveHealthOnLoopback();
+    }
     LOGGER.info(
         "the agent of {} (version {}) connects to the managers at {}",
         settings.node(),
@@ -65,6 +69,13 @@ final class RunningAgent implements AutoCloseable {
 
   private void nameInLog() {
     ProcessLog.from(settings.cluster().name(), settings.node().name());
+  }
+
+  synchronized void serveHealthOnLoopback() {
+    servesLoopback = true;
+    if (agent != null) {
+      agent.serveHealthOnLoopback();
+    }
   }
 
   private void follow(Agent.End end) {

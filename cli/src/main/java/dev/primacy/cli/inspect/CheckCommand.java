@@ -8,6 +8,7 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.command.RemoteOptions;
+import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.output.CheckText;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
@@ -55,7 +56,8 @@ public final class CheckCommand implements Callable<Integer> {
 
   @Option(
       names = "--wait",
-      paramLabel = "SECONDS",
+      paramLabel = "TIME",
+      converter = Seconds.class,
       description =
           "Check again each second until there is no problem, for at most so long. Print only the last result.")
   private int waitSeconds;
@@ -70,9 +72,7 @@ public final class CheckCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (waitSeconds < 0) {
-      throw new CommandFailure(Exit.USAGE, "--wait must be 0 or more seconds");
-    }
+
     CheckText text =
         waitSeconds == 0
             ? check()

@@ -59,7 +59,7 @@ public final class DsnCommand extends RemoteCommand {
     if (topology.getNodesCount() == 0) {
       throw new CommandFailure(
           Exit.FAILED,
-          "cluster %s has no node yet; start its agents: primacy agent"
+          "cluster %s has no node yet; start its agents: systemctl start primacy-agent"
               .formatted(topology.getCluster()));
     }
     ConnectionString dsn = ConnectionString.of(topology);

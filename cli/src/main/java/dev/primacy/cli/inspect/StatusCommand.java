@@ -4,10 +4,13 @@ import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.FormattedCommand;
+import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.output.StatusText;
 import dev.primacy.operatorclient.ManagerClient;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The {@code status} command: shows every cluster with its nodes, and the managers. */
@@ -22,6 +25,20 @@ public final class StatusCommand extends FormattedCommand {
       description = "The cluster's name. Default: all clusters.")
   private @Nullable String cluster;
 
+  @Option(
+      names = {"-w", "--watch"},
+      description =
+          "Show it again and again, until you press Ctrl-C. JSON takes one line each time.")
+  private boolean watch;
+
+  @Option(
+      names = "--interval",
+      paramLabel = "TIME",
+      converter = Seconds.class,
+      defaultValue = "2s",
+      description = "The pause of --watch. Default: ${DEFAULT-VALUE}.")
+  private int interval;
+
   StatusCommand(CommandContext context) {
     super(context);
   }
@@ -30,6 +47,13 @@ public final class StatusCommand extends FormattedCommand {
   public void run(ManagerClient managers) {
     StatusRequest request =
         StatusRequest.newBuilder().setCluster(cluster == null ? "" : cluster).build();
+    if (watch) {
+      new StatusWatch(context, format, remote.style())
+          .run(
+              () -> managers.leader(operator -> operator.status(request)),
+              Duration.ofSeconds(Math.max(1, interval)));
+      return;
+    }
     StatusResponse status = managers.leader(operator -> operator.status(request));
     print(status, () -> StatusText.of(status, remote.style()));
   }

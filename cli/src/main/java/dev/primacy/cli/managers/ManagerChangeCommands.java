@@ -10,6 +10,7 @@ import dev.primacy.api.v1.ReplaceManagerResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.command.RemoteCommand;
+import dev.primacy.cli.command.Seconds;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -31,8 +32,9 @@ final class ManagerChangeCommands {
 
     @Option(
         names = "--wait",
-        paramLabel = "SECONDS",
-        defaultValue = "60",
+        paramLabel = "TIME",
+        converter = Seconds.class,
+        defaultValue = "60s",
         description =
             "How long to wait until the manager takes part. The change continues anyway. Default:"
                 + " ${DEFAULT-VALUE}.")

@@ -92,7 +92,7 @@ public final class ManagersText {
                     .formatted(manager.getId(), manager.getWaits(), manager.getId()));
         case MANAGER_ROLE_UNREACHABLE ->
             sentences.add(
-                "%s does not answer at %s; start it on its host: primacy manager"
+                "%s does not answer at %s; start it on its host: systemctl start primacy-manager"
                     .formatted(manager.getId(), manager.getAddress()));
         case MANAGER_ROLE_LEADER,
             MANAGER_ROLE_FOLLOWER,
@@ -121,7 +121,7 @@ public final class ManagersText {
         sentences.add("%s does not take part: %s.".formatted(manager.getId(), manager.getWaits()));
       } else if (manager.getRole() == ManagerRole.MANAGER_ROLE_UNREACHABLE) {
         sentences.add(
-            "%s does not answer at %s; start it on its host: primacy manager"
+            "%s does not answer at %s; start it on its host: systemctl start primacy-manager"
                 .formatted(manager.getId(), manager.getAddress()));
       }
     }

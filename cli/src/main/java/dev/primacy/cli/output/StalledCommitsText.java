@@ -86,7 +86,8 @@ final class StalledCommitsText {
       return "%s; see first what %s reports below".formatted(until, cluster.getPrimary());
     }
     return state(cluster, first).equals(SILENT)
-        ? "%s; start the agent on the host of %s: primacy agent".formatted(until, first)
+        ? "%s; start the agent on the host of %s: systemctl start primacy-agent"
+            .formatted(until, first)
         : "%s; check the disk and the PostgreSQL log of %s".formatted(until, first);
   }
 

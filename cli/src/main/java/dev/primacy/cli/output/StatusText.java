@@ -3,6 +3,7 @@ package dev.primacy.cli.output;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Copying;
 import dev.primacy.api.v1.Durability;
 import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.NodeStatus;
@@ -297,12 +298,23 @@ public final class StatusText {
     }
   }
 
-  private static String copied(NodeStatus node) {
-    return node.getDetails().hasCopying()
-        ? ", %s of %s copied"
-            .formatted(
-                Amounts.bytes(node.getDetails().getCopying().getDoneBytes()),
-                Amounts.bytes(node.getDetails().getCopying().getTotalBytes()))
-        : "";
+  /** Returns the progress of a clone or a rewind as the end of a sentence; empty if none runs. */
+  public static String copied(NodeStatus node) {
+    if (!node.getDetails().hasCopying() || node.getState().equals("silent")) {
+      return "";
+    }
+    Copying copy = node.getDetails().getCopying();
+    if (copy.getDoneBytes() >= copy.getTotalBytes()) {
+      return ", all %s copied; checking them and writing them to disk"
+          .formatted(Amounts.bytes(copy.getDoneBytes()));
+    }
+    return ", %s of %s copied (%d%%)%s"
+        .formatted(
+            Amounts.bytes(copy.getDoneBytes()),
+            Amounts.bytes(copy.getTotalBytes()),
+            100 * copy.getDoneBytes() / copy.getTotalBytes(),
+            copy.hasMillisLeft()
+                ? ", about %s left".formatted(Amounts.millis(copy.getMillisLeft()))
+                : "");
   }
 }

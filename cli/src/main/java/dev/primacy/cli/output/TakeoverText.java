@@ -114,7 +114,7 @@ final class TakeoverText {
     return switch (node.getTakeoverObstacle()) {
       case TAKEOVER_OBSTACLE_PAUSED -> "paused";
       case TAKEOVER_OBSTACLE_AGENT_SILENT ->
-          "its agent is silent; start it on its host: primacy agent";
+          "its agent is silent; start it on its host: systemctl start primacy-agent";
       case TAKEOVER_OBSTACLE_BEING_REBUILT ->
           node.getTrouble().isEmpty()
               ? "its data is being replaced; wait until that is done"

@@ -152,7 +152,7 @@ public final class EnumText {
       case NO_ACTION_REASON_TOO_MANY_FAILOVERS ->
           "the primary has failed again; after so many failovers, it gets time to come back";
       case NO_ACTION_REASON_NO_NODE_TO_BOOTSTRAP ->
-          "no agent has joined yet; start the agents: primacy agent";
+          "no agent has joined yet; start the agents: systemctl start primacy-agent";
       case NO_ACTION_REASON_BOOTSTRAPPING -> "the first primary is being created";
       case NO_ACTION_REASON_WAITING_FOR_CANDIDATES ->
           "waiting until standbys have disconnected from the old primary";

@@ -44,7 +44,7 @@ final class StatusTextTest {
                   m1       m1.example:7400  follower     0.1.0
                   m2       m2.example:7400  leader       0.1.0
                   m3       m3.example:7400  unreachable  -
-                  m3 does not answer at m3.example:7400; start it on its host: primacy manager
+                  m3 does not answer at m3.example:7400; start it on its host: systemctl start primacy-manager
                 """));
   }
 
@@ -163,9 +163,9 @@ final class StatusTextTest {
     assertThat(check.hasProblems()).isTrue();
     assertThat(check.lines(TerminalCapabilities.PLAIN, false))
         .containsExactly(
-            "problem  m3 does not answer at m3.example:7400; start it on its host: primacy manager",
+            "problem  m3 does not answer at m3.example:7400; start it on its host: systemctl start primacy-manager",
             "problem  orders: n3 cannot take over: its agent is silent; start it on its host:"
-                + " primacy agent",
+                + " systemctl start primacy-agent",
             "problem  orders: n3: pg_basebackup failed: no space left",
             "ok       orders: n2 is primary, and commits work",
             "ok       orders: a failover would work now, to n1; writes would pause for about 2 s");
@@ -288,10 +288,12 @@ final class StatusTextTest {
         .getNodesBuilder(2)
         .getDetailsBuilder()
         .getCopyingBuilder()
+        .setMillisLeft(90_000)
         .setDoneBytes(34L << 20)
         .setTotalBytes(512L << 20);
     assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
-        .contains("  n3 is being rebuilt: diverged, 34 MB of 512 MB copied");
+        .contains(
+            "  n3 is being rebuilt: diverged, 34 MB of 512 MB copied (6%), about 1 min 30 s left");
   }
 
   @Test

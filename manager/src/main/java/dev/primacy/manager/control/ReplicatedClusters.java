@@ -87,7 +87,7 @@ public final class ReplicatedClusters {
         .map(PrimaryEpoch::primary)
         .orElseThrow(() ->
             Refusal.of(
-                    Reason.STALE,
+                    state.nodes().size() == 0 ? Reason.STALE : Reason.TOO_EARLY,
                     state.id()
                         + " has no primary yet that could be replaced; see why: primacy status")
                 .toException());

@@ -55,7 +55,12 @@ final class DeleteClusterHandler {
     answers.put(self, Optional.of(connectedAgents(question)));
     Optional<String> obstacle = obstacle(answers);
     if (obstacle.isPresent()) {
-      throw Refusal.of(Refusal.Reason.NOT_READY, state.id() + " was not deleted: " + obstacle.get())
+      boolean isEarly =
+          answers.values().stream()
+              .allMatch(answer -> answer.filter(a -> a.getNodesCount() == 0).isPresent());
+      throw Refusal.of(
+              isEarly ? Refusal.Reason.TOO_EARLY : Refusal.Reason.NOT_READY,
+              state.id() + " was not deleted: " + obstacle.get())
           .toException();
     }
     var applied = clusters.commit(new Entry.Change.DeleteCluster(state.id(), state.revision()));
@@ -97,7 +102,7 @@ final class DeleteClusterHandler {
       }
       if (!answer.getValue().get().getComplete()) {
         return Optional.of(
-            "manager %s has just started, and agents may still connect. Repeat the command in %d s"
+            "manager %s has just started, and agents may still connect within %d s"
                 .formatted(answer.getKey(), TIME_TO_CONNECT.toSeconds()));
       }
     }

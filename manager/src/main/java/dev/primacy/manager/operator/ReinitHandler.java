@@ -27,10 +27,22 @@ record ReinitHandler(ReplicatedClusters clusters) {
     }
     Optional<ReinitPreflight.Obstacle> obstacle = ReinitPreflight.of(view, node);
     if (obstacle.isPresent()) {
-      throw Refusal.of(Refusal.Reason.NOT_READY, words(obstacle.get(), node)).toException();
+      throw Refusal.of(
+              isEarly(obstacle.get(), state) ? Refusal.Reason.TOO_EARLY : Refusal.Reason.NOT_READY,
+              words(obstacle.get(), node))
+          .toException();
     }
     clusters.change(state, new OrderRebuild(node, RebuildReason.ORDERED));
     return ReinitNodeResponse.getDefaultInstance();
+  }
+
+  private static boolean isEarly(ReinitPreflight.Obstacle obstacle, ClusterState state) {
+    return switch (obstacle) {
+      case IS_PRIMARY -> false;
+      case NO_PRIMARY -> true;
+      case IS_NEEDED ->
+          state.nodes().size() - 2 >= state.policy().required(); // others can catch up
+    };
   }
 
   private static String words(ReinitPreflight.Obstacle obstacle, NodeId node) {
@@ -44,7 +56,7 @@ record ReinitHandler(ReplicatedClusters clusters) {
                   + " primacy status";
           case IS_NEEDED ->
               "without %s, too few standbys hold the acknowledged commits, so nothing was ordered;"
-                  + " wait until another standby streams: primacy status";
+                  + " another standby must stream first: primacy status";
         };
     return text.formatted(node);
   }

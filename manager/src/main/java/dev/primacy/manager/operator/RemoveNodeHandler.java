@@ -20,7 +20,11 @@ record RemoveNodeHandler(ReplicatedClusters clusters) {
     NodeId node = ReplicatedClusters.node(state, request.getNode());
     Optional<String> obstacle = obstacle(view, node);
     if (obstacle.isPresent()) {
-      throw Refusal.of(Refusal.Reason.NOT_READY, node + " was not removed: " + obstacle.get())
+      // The managers need a moment to notice that an agent and its server were stopped.
+      boolean isEarly = state.primary().filter(node::equals).isEmpty();
+      throw Refusal.of(
+              isEarly ? Refusal.Reason.TOO_EARLY : Refusal.Reason.NOT_READY,
+              node + " was not removed: " + obstacle.get())
           .toException();
     }
     clusters.change(state, new ReplicatedCommand.RemoveNode(node));

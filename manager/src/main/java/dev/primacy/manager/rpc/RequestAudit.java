@@ -40,7 +40,7 @@ final class RequestAudit implements ServerInterceptor {
   private final Consumer<RequestRecord> history;
 
   /**
-   * @param history receives each request with its answer, except dry runs
+   * @param history receives each request with its answer, except dry runs and early requests
    */
   RequestAudit(Consumer<RequestRecord> history) {
     this.history = history;
@@ -101,10 +101,12 @@ final class RequestAudit implements ServerInterceptor {
     @Override
     public void close(Status status, Metadata trailers) {
       if (!status.isOk()) {
+        Optional<Refusal> found = Refusal.in(status.asRuntimeException(trailers));
+        // An early request is repeated each second, and would push all others out of the history.
+        isForHistory &=
+            found.filter(refusal -> refusal.reason() == Refusal.Reason.TOO_EARLY).isEmpty();
         boolean isRefused =
-            Refusal.in(status.asRuntimeException(trailers))
-                .filter(refusal -> refusal.reason() != Refusal.Reason.OUTCOME_UNKNOWN)
-                .isPresent();
+            found.filter(refusal -> refusal.reason() != Refusal.Reason.OUTCOME_UNKNOWN).isPresent();
         record.setAnswer(brief((isRefused ? "refused: " : UNKNOWN) + status.getDescription()));
       }
       super.close(status, trailers);

@@ -4,6 +4,7 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
 import dev.primacy.core.cluster.Node;
@@ -41,7 +42,9 @@ final class ReinitHandlerTest {
   @Test
   void noStandbyIsWhileTheOtherOneIsAway() {
     cluster.primary(p -> p.noWalsender("b_2"));
-    assertThatThrownBy(() -> request("c")).hasMessageContaining("too few standbys");
+    assertThatThrownBy(() -> request("c"))
+        .hasMessageContaining("too few standbys")
+        .matches(e -> Refusal.in(e).orElseThrow().reason() == Refusal.Reason.TOO_EARLY);
   }
 
   @Test

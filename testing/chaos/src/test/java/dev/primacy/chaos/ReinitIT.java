@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** An operator orders that a healthy synchronous standby is cloned anew, while clients write. */
+/** An operator requests that a healthy synchronous standby is cloned anew, while clients write. */
 @Tag(RealCluster.SHARING)
 class ReinitIT {
 
@@ -31,8 +31,12 @@ class ReinitIT {
             .orElseThrow()
             .dataDir();
     Path mark = Files.writeString(data.resolve("of-the-old-data"), "");
-    cluster.reinit(standby);
-    var _ = cluster.await("the new copy", RealCluster.RECOVERY_TIMEOUT, _ -> Files.notExists(mark));
+    Run reinit =
+        Run.of(cluster, "reinit", cluster.plan().cluster().name(), standby.name(), "--force");
+    assertThat(reinit.out())
+        .as("%s", reinit)
+        .containsExactly(standby + " has a new copy, and streams again");
+    assertThat(mark).doesNotExist();
     CLUSTER.requireAllRows(writer);
     assertThat(writer.gaps()).isEmpty();
   }

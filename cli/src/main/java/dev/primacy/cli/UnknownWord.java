@@ -1,0 +1,47 @@
+package dev.primacy.cli;
+
+import dev.primacy.core.document.SpellingSuggestion;
+import java.util.Set;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** The message for a command or an option that does not exist, with what was probably meant. */
+final class UnknownWord {
+
+  /** A tired operator follows a suggestion without thinking, so none may lead to a loss. */
+  private static final Set<String> NEVER_SUGGESTED =
+      Set.of(
+          "reinit",
+          "failover",
+          "delete",
+          "remove",
+          "remove-node",
+          "replace",
+          "recover",
+          "--accept-data-loss",
+          "--primary-is-down",
+          "--gone",
+          "--lost-managers",
+          "--yes");
+
+  private UnknownWord() {}
+
+  static String sentence(String word, CommandSpec command) {
+    if (word.startsWith("-")) {
+      return "unknown option '%s'".formatted(word)
+          + suggestion(word.split("=", 2)[0], command.optionsMap().keySet());
+    }
+    if (!command.subcommands().isEmpty()) {
+      return "unknown command '%s'".formatted(word)
+          + suggestion(word, command.subcommands().keySet());
+    }
+    return "'%s' is one argument too many".formatted(word)
+        + PatroniWords.adviceOnNames(command).map(advice -> "; " + advice).orElse("");
+  }
+
+  private static String suggestion(String word, Set<String> known) {
+    return SpellingSuggestion.closest(word, known)
+        .filter(close -> word.length() > 2 && !NEVER_SUGGESTED.contains(close))
+        .map("; did you mean '%s'?"::formatted)
+        .orElse("");
+  }
+}

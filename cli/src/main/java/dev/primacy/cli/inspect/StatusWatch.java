@@ -1,0 +1,68 @@
+package dev.primacy.cli.inspect;
+
+import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.output.Format;
+import dev.primacy.cli.output.StatusText;
+import dev.primacy.cli.terminal.TerminalCapabilities;
+import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.WallClock;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
+import java.util.function.Supplier;
+
+/** Shows the status again and again: in place on a terminal, and one after the other in a pipe. */
+record StatusWatch(CommandContext context, Format format, TerminalCapabilities style) {
+
+  private static final String CLEAR_SCREEN = "\033[H\033[J";
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss xxx", Locale.ROOT);
+
+  /** Runs until nobody reads the output. */
+  void run(Supplier<StatusResponse> question, Duration pause) {
+    boolean isFirst = true;
+    while (!Thread.currentThread().isInterrupted()) {
+      try {
+        StatusResponse status = question.get();
+        show(format.event(status, () -> StatusText.of(status, style)));
+      } catch (CommandFailure e) {
+        if (isFirst && e.exit() != Exit.NO_MANAGER) {
+          throw e; // probably a wrong name. Later, it is a manager that has just started
+        }
+        showFailure("the status is unknown; trying again: " + e.getMessage());
+      }
+      if (context.out().checkError()) {
+        return;
+      }
+      isFirst = false;
+      try {
+        Thread.sleep(pause);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /** On a terminal it replaces the last status, which may be wrong by now. */
+  private void showFailure(String sentence) {
+    if (format == Format.TABLE) {
+      show(style.paint(Tone.BAD, sentence));
+    } else {
+      context.say(sentence);
+    }
+  }
+
+  private void show(String text) {
+    String time = TIME.format(WallClock.now().atZone(ZoneId.systemDefault()));
+    context
+        .out()
+        .println(
+            format == Format.TABLE
+                ? (context.isTerminal() ? CLEAR_SCREEN : "") + time + "\n" + text + "\n"
+                : text);
+  }
+}

@@ -1,0 +1,39 @@
+package dev.primacy.operatorclient;
+
+import dev.primacy.api.v1.OperatorProto;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSsl;
+
+/**
+ * Initializes gRPC, its TLS library and protobuf on another processor, while the main thread reads
+ * the arguments and the certificate. Each half is about a third of the time of a short command.
+ */
+public final class GrpcPreloader {
+
+  private static final Thread THREAD =
+      Thread.ofPlatform().name("preload").daemon().unstarted(GrpcPreloader::load);
+
+  private GrpcPreloader() {}
+
+  public static void start() {
+    THREAD.start();
+  }
+
+  private static void load() {
+    var _ = OpenSsl.isAvailable();
+    // A channel connects only for its first call.
+    NettyChannelBuilder.forAddress("127.0.0.1", 1).usePlaintext().build().shutdownNow();
+    var _ = OperatorProto.getDescriptor();
+  }
+
+  /**
+   * Call this before using gRPC: two threads that initialize the same classes can block each other.
+   */
+  public static void await() {
+    try {
+      THREAD.join();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}
