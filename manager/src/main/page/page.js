@@ -112,7 +112,7 @@ function operationCard(operation) {
   const kind = planned ? 'switchover' : forced ? 'forced failover' : 'failover';
   return card({OUTCOME_CONFIRMED: 'good', OUTCOME_UNDER_WAY: 'busy'}[outcome] ?? 'bad', `Epoch ${operation.epoch}: ${kind}, ${words(outcome, 'OUTCOME')}`,
     line(element('small', '', when(new Date(Number(operation.begun_at_millis))))),
-    line(order ? `Ordered by ${order.requested_by}: from ${order.from} to ${order.to}.` : `The primary ${cause.node} failed: ${words(cause.verdict, 'VERDICT')}.`),
+    line(order ? `Requested by ${order.requested_by}: from ${order.from} to ${order.to}.` : `The primary ${cause.node} failed: ${words(cause.verdict, 'VERDICT')}.`),
     problem && line(`Problem: ${words(problem.kind, 'OPERATION_PROBLEM_KIND')}.`),
     ...(choice?.fences ?? []).map(fenceLine),
     choice && line(choice.ranking.map(standing).join(' ')),

@@ -383,7 +383,7 @@ public final class Agent implements AutoCloseable {
             .filter(latest -> latest.report().server() instanceof ObservedServer.Standby)
             .isPresent();
     if (isStandby && server.endCleanly(incarnation)) {
-      LOGGER.info("{} restarts PostgreSQL, as an operator has ordered", settings.node());
+      LOGGER.info("{} restarts PostgreSQL, as an operator has requested", settings.node());
     }
   }
 

@@ -37,7 +37,7 @@ final class OperationMapperTest {
     return new OperationRecord(
         1,
         new Epoch(2),
-        new EpochCause(NODE, Verdict.REPLACED_BY_ORDER, List.of()),
+        new EpochCause(NODE, Verdict.REPLACED_ON_REQUEST, List.of()),
         Optional.empty(),
         0,
         Optional.empty(),

@@ -87,7 +87,7 @@ public final class ExplainText {
         .forEach(words -> title("stop", "held up by " + words));
     if (operation.hasForced()) {
       title(
-          "ordered",
+          "requested",
           "by %s: failover to %s"
               .formatted(operation.getForced().getRequestedBy(), operation.getForced().getTo()));
       ForcedFailoverText.statements(operation.getForced())

@@ -28,7 +28,7 @@ public final class HistoryText {
   public static List<String> of(HistoryResponse history, TerminalCapabilities style, ZoneId zone) {
     List<String> lines = new ArrayList<>(operations(history, style, zone));
     if (history.getRequestsCount() > 0) {
-      Columns columns = new Columns(style, "").head("ORDERED", "BY", "ORDER", "ANSWER");
+      Columns columns = new Columns(style, "").head("REQUESTED", "BY", "REQUEST", "ANSWER");
       for (RequestRecord request : history.getRequestsList()) {
         columns.row(
             Cell.of(TIME.format(Instant.ofEpochMilli(request.getAtMillis()).atZone(zone))),

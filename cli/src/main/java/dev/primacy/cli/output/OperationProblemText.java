@@ -75,7 +75,7 @@ public final class OperationProblemText {
           "diverged; too few other nodes hold its commits to risk a rewind";
       case REBUILD_REASON_MISSED_RECOVERY -> "it was missing when the managers were recovered";
       case REBUILD_REASON_WAL_REMOVED -> "the primary has removed WAL that it needs";
-      case REBUILD_REASON_ORDERED -> "an operator requested it";
+      case REBUILD_REASON_REQUESTED -> "an operator requested it";
       case REBUILD_REASON_UNSPECIFIED, UNRECOGNIZED ->
           "a reason unknown to this version of primacy";
     };

@@ -40,7 +40,7 @@ public final class EnumText {
           VERDICT_OVERLOADED,
           VERDICT_STOPPING,
           VERDICT_SUSPECTED,
-          VERDICT_REPLACED_BY_ORDER,
+          VERDICT_REPLACED_ON_REQUEST,
           VERDICT_BECOMING_PRIMARY,
           VERDICT_STATE_LOST ->
           Tone.UNSETTLED;

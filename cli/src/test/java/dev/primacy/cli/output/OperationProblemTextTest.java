@@ -49,7 +49,7 @@ final class OperationProblemTextTest {
     "REBUILD_REASON_DIVERGED,        diverged",
     "REBUILD_REASON_MISSED_RECOVERY, it was missing when the managers were recovered",
     "REBUILD_REASON_WAL_REMOVED,     the primary has removed WAL that it needs",
-    "REBUILD_REASON_ORDERED,         an operator requested it"
+    "REBUILD_REASON_REQUESTED,         an operator requested it"
   })
   void everyReasonForARebuildHasItsWords(RebuildReason reason, String words) {
     assertThat(OperationProblemText.of(reason)).isEqualTo(words);

@@ -125,7 +125,7 @@ final class TextTest {
         ExplainResponse.newBuilder().setCluster("orders").setOperation(forced).build();
     assertThat(ExplainText.of(answer, TerminalCapabilities.PLAIN))
         .contains(
-            "  ordered     by ada: failover to n2",
+            "  requested   by ada: failover to n2",
             "    ada confirmed that n1 is down",
             "    ada accepted a loss of 100 bytes of the WAL of n1 up to timeline 1, 0/5000090",
             "    epoch 1, n1: ada confirmed that it is down",

@@ -278,7 +278,7 @@ public record ClusterState(
           draft.admit(node);
       case MeasureLoss c when isUnmeasured(c) -> draft.measure(c);
       case OrderRebuild c when hasLivePrimary() && mayLoseData(c.node()) -> draft.rebuild(c);
-      case OrderRebuild c when c.reason() == RebuildReason.ORDERED && isSpare(c.node()) ->
+      case OrderRebuild c when c.reason() == RebuildReason.REQUESTED && isSpare(c.node()) ->
           draft.rebuild(c);
       case ResumeFailovers _ when failovers > 0 -> draft.resumeFailovers();
       case RemoveNode(NodeId node) when isRemovable(node) -> draft.remove(node);
@@ -789,7 +789,7 @@ public record ClusterState(
               .changed(promoted.node(), n -> n.withGrant(Optional.empty()));
       pauses = pauses.without(promoted.node());
       EpochCause cause =
-          new EpochCause(primaryEpochs.getLast().primary(), Verdict.REPLACED_BY_ORDER, List.of());
+          new EpochCause(primaryEpochs.getLast().primary(), Verdict.REPLACED_ON_REQUEST, List.of());
       addToHistory(
           OperationRecord.begun(index, epoch, cause, Optional.empty(), atMillis)
               .withProblem(Optional.of(OperationProblem.promotedByHand(promoted.node())))

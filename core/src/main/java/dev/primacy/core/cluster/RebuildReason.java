@@ -11,7 +11,7 @@ public enum RebuildReason {
   /** The primary has removed WAL that the node still needs. */
   WAL_REMOVED,
   /** An operator requested it. */
-  ORDERED,
+  REQUESTED,
   /** It has diverged before CONFIRM, and its data must stay intact until a clone is complete. */
   DIVERGED_BUT_NEEDED
 }

@@ -238,7 +238,7 @@ final class ManagerObservations {
       return VerdictWithEvidence.UNKNOWN;
     }
     if (isReplacedOnRequest(state.operation())) {
-      return VerdictWithEvidence.REPLACED_BY_ORDER;
+      return VerdictWithEvidence.REPLACED_ON_REQUEST;
     }
     PrimaryEpoch last = state.primaryEpochs().getLast();
     return new FailureDetector(observationsByNode, managers, times(state), now, safeguards)
@@ -272,7 +272,7 @@ final class ManagerObservations {
   private static boolean isReplacedOnRequest(Operation operation) {
     return switch (operation) {
       case StoppingPrimary _ -> true;
-      case ChoosingPrimary begun -> begun.cause().verdict() == Verdict.REPLACED_BY_ORDER;
+      case ChoosingPrimary begun -> begun.cause().verdict() == Verdict.REPLACED_ON_REQUEST;
       case Created _, Bootstrapping _, Steady _, PreparingSwitchover _, Promoting _ -> false;
     };
   }

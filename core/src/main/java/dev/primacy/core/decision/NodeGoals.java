@@ -244,7 +244,7 @@ public final class NodeGoals {
 
   private static Goal rebuild(
       ClusterState state, NodeId id, Node.Rebuild rebuild, boolean keepsData) {
-    if (rebuild.reason() == RebuildReason.ORDERED && !state.mayLoseData(id)) {
+    if (rebuild.reason() == RebuildReason.REQUESTED && !state.mayLoseData(id)) {
       return new Goal.Detached(); // a durability rule still names it; soon none does
     }
     String source = replicationAddress(state, state.primaryEpochs().getLast());
@@ -255,7 +255,7 @@ public final class NodeGoals {
         needed
             || rebuild.voidsData()
             || rebuild.reason() == RebuildReason.WAL_REMOVED
-            || rebuild.reason() == RebuildReason.ORDERED;
+            || rebuild.reason() == RebuildReason.REQUESTED;
     return new Goal.Rebuild(rebuild.order(), source, state.lastGrant(), cloneOnly);
   }
 

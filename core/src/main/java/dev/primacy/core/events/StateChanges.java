@@ -204,7 +204,7 @@ final class StateChanges {
     String because = node + " gets its data from the primary, because ";
     return switch (reason) {
       case NO_DATA -> info(because + "it has none");
-      case ORDERED -> info(because + "an operator has requested it");
+      case REQUESTED -> info(because + "an operator has requested it");
       case DIVERGED, DIVERGED_BUT_NEEDED -> info(because + "its WAL has diverged");
       case MISSED_RECOVERY -> warning(because + "it was missing when the managers were recovered");
       case WAL_REMOVED -> warning(because + "WAL that it needs was removed");

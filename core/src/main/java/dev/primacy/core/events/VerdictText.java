@@ -23,7 +23,7 @@ public final class VerdictText {
       case STORAGE_HUNG -> "commits hang on the disk of " + node;
       case OVERLOADED -> "PostgreSQL on " + node + " is too slow for its agent, but answers others";
       case STOPPING -> "PostgreSQL on " + node + " is shutting down";
-      case REPLACED_BY_ORDER -> "an operator wants to replace " + node;
+      case REPLACED_ON_REQUEST -> "an operator wants to replace " + node;
       case BECOMING_PRIMARY -> node + " is becoming primary";
       case STATE_LOST -> node + " has lost its state, or was restored from an older copy";
       case DUPLICATE -> "two agents claim to be " + node;

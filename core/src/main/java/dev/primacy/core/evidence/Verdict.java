@@ -32,7 +32,7 @@ public enum Verdict {
   /** Its server shuts down. Its agent sees to it that this ends, and then a failover follows. */
   STOPPING,
   /** Nothing is wrong with it: an operator wants another node as primary. */
-  REPLACED_BY_ORDER,
+  REPLACED_ON_REQUEST,
   /** It is about to become primary, and nothing is wrong with it. */
   BECOMING_PRIMARY,
   /** Something is wrong, and the observers do not agree yet. */

@@ -17,8 +17,8 @@ public record VerdictWithEvidence(
 
   public static final VerdictWithEvidence UNKNOWN =
       new VerdictWithEvidence(Verdict.UNKNOWN, List.of());
-  public static final VerdictWithEvidence REPLACED_BY_ORDER =
-      new VerdictWithEvidence(Verdict.REPLACED_BY_ORDER, List.of());
+  public static final VerdictWithEvidence REPLACED_ON_REQUEST =
+      new VerdictWithEvidence(Verdict.REPLACED_ON_REQUEST, List.of());
 
   public VerdictWithEvidence {
     evidence = List.copyOf(evidence);

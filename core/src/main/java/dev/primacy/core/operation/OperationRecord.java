@@ -69,7 +69,7 @@ public record OperationRecord(
   }
 
   public static OperationRecord planned(long id, Epoch epoch, Switchover request, long at) {
-    EpochCause cause = new EpochCause(request.from(), Verdict.REPLACED_BY_ORDER, List.of());
+    EpochCause cause = new EpochCause(request.from(), Verdict.REPLACED_ON_REQUEST, List.of());
     return new OperationRecord(
         id,
         epoch,

@@ -272,7 +272,7 @@ public record ClusterView(
           FROZEN,
           STORAGE_HUNG,
           STOPPING,
-          REPLACED_BY_ORDER,
+          REPLACED_ON_REQUEST,
           BECOMING_PRIMARY,
           SUSPECTED,
           STATE_LOST,

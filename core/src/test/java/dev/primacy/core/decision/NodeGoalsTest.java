@@ -62,12 +62,13 @@ final class NodeGoalsTest {
         arguments(
             "an operator's order waits as long as a rule names the node: its data are evidence",
             trio()
-                .apply(new ReplicatedCommand.OrderRebuild(Texts.node("c"), RebuildReason.ORDERED)),
+                .apply(
+                    new ReplicatedCommand.OrderRebuild(Texts.node("c"), RebuildReason.REQUESTED)),
             "a:BePrimary(1 by 1 of (b_2 c_3)) b:BeStandby(b_2) c:Detached"),
         arguments(
             "then the node is cloned, not rewound",
             trio()
-                .apply(new ReplicatedCommand.OrderRebuild(Texts.node("c"), RebuildReason.ORDERED))
+                .apply(new ReplicatedCommand.OrderRebuild(Texts.node("c"), RebuildReason.REQUESTED))
                 .pendingRule(1, "b")
                 .activate(),
             "a:BePrimary(1 by 1 of (b_2)) b:BeStandby(b_2) c:Clone(a, 3)"));

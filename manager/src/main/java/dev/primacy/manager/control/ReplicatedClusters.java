@@ -217,7 +217,7 @@ public final class ReplicatedClusters {
         .orElse(
             Refusal.of(
                 Reason.NO_LEADER,
-                "no manager leads now, so nothing was ordered; try again in a second"))
+                "no manager leads now, so nothing was done; try again in a second"))
         .toException();
   }
 }

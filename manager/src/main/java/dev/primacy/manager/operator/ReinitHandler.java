@@ -32,7 +32,7 @@ record ReinitHandler(ReplicatedClusters clusters) {
               words(obstacle.get(), node))
           .toException();
     }
-    clusters.change(state, new OrderRebuild(node, RebuildReason.ORDERED));
+    clusters.change(state, new OrderRebuild(node, RebuildReason.REQUESTED));
     return ReinitNodeResponse.getDefaultInstance();
   }
 
@@ -49,13 +49,13 @@ record ReinitHandler(ReplicatedClusters clusters) {
     String text =
         switch (obstacle) {
           case IS_PRIMARY ->
-              "%s is the primary, so nothing was ordered: all copies are made from it. First make"
+              "%s is the primary, so nothing was done: all copies are made from it. First make"
                   + " another node primary: primacy switchover";
           case NO_PRIMARY ->
-              "no primary runs from which %s could be copied, so nothing was ordered; to see why:"
+              "no primary runs from which %s could be copied, so nothing was done; to see why:"
                   + " primacy status";
           case IS_NEEDED ->
-              "without %s, too few standbys hold the acknowledged commits, so nothing was ordered;"
+              "without %s, too few standbys hold the acknowledged commits, so nothing was done;"
                   + " another standby must stream first: primacy status";
         };
     return text.formatted(node);

@@ -120,7 +120,7 @@ public final class RequestRouter {
         if (tries == MAX_TRIES) {
           throw Refusal.of(
                   Reason.STALE,
-                  "the cluster kept changing, so nothing was ordered; repeat the command")
+                  "the cluster kept changing, so nothing was done; repeat the command")
               .toException();
         }
       }

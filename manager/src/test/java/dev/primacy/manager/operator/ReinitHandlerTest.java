@@ -30,7 +30,7 @@ final class ReinitHandlerTest {
     assertThat(request("c").getUnderWay()).isFalse();
     assertThat(cluster.state().nodes().find(new NodeId("c")).flatMap(Node::rebuild))
         .map(Node.Rebuild::reason)
-        .contains(RebuildReason.ORDERED);
+        .contains(RebuildReason.REQUESTED);
     assertThat(request("c").getUnderWay()).isTrue();
   }
 

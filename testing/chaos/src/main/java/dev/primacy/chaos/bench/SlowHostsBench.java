@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
       "Limits each host (manager, agent and PostgreSQL together) to a part of one core. Then runs"
           + " switchovers and rolling restarts, one right after the other, under a light writer."
           + " Needs root.",
-      "Exit code 1: a command failed, a failover was not ordered, a node was cloned, or an"
+      "Exit code 1: a command failed, a failover was not requested, a node was cloned, or an"
           + " acknowledged row is missing."
     })
 final class SlowHostsBench extends OneClusterBench {
@@ -85,7 +85,7 @@ final class SlowHostsBench extends OneClusterBench {
       long cloned = dataDirectories(cluster).stream().filter(d -> !directories.contains(d)).count();
       AcknowledgedWriter.Comparison comparison = writer.compare();
       out.printf(
-          "failed commands %d, failovers that were not ordered %d, cloned nodes %d, acknowledged"
+          "failed commands %d, failovers that were not requested %d, cloned nodes %d, acknowledged"
               + " %d, lost %d, longest write gap %d ms, write gaps in ms %s%n",
           failed,
           failovers,
