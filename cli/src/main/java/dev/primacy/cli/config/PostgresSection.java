@@ -1,6 +1,7 @@
 package dev.primacy.cli.config;
 
 import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.document.ClientRule;
 import dev.primacy.core.id.Address;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;

@@ -34,7 +34,7 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
     return String.join("; ", describe(ConfigurationDiff::withoutSecret));
   }
 
-  private static String withoutSecret(String key, String value) {
+  static String withoutSecret(String key, String value) {
     if (key.equals(HBA)) {
       return LOGIN_OPTIONS.matcher(value).replaceFirst("$1" + HIDDEN);
     }

@@ -71,8 +71,25 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
   }
 
   /** Returns a message about a key, with its file and line if this edit has them. */
-  public String problem(String key, String what) {
+  private String problem(String key, String what) {
     return written(key).orElse(Setting.of(key)).problem(what);
+  }
+
+  /**
+   * Puts the file and line before a message of a node, if it names a parameter or quotes a line.
+   */
+  public String withPlace(String message) {
+    return set.stream()
+        .filter(setting -> !setting.place().isEmpty() && isAbout(message, setting))
+        .findFirst()
+        .map(setting -> setting.place() + ": " + message)
+        .orElse(message);
+  }
+
+  private static boolean isAbout(String message, Setting setting) {
+    return ConfigurationKeys.hasLines(setting.key())
+        ? setting.values().stream().anyMatch(line -> message.contains("'" + line + "'"))
+        : message.contains(setting.key() + ":") || message.contains(setting.key() + " ");
   }
 
   private Optional<Setting> written(String key) {
@@ -120,7 +137,9 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
       return Optional.of("contains a line break or an unprintable character; remove it");
     }
     if (ConfigurationKeys.hasLines(setting.key())) {
-      return Optional.empty();
+      return setting.values().stream()
+          .flatMap(line -> lineMistake(setting.key(), line).stream())
+          .findFirst();
     }
     if (isRepeated || setting.values().size() > 1) {
       return Optional.of("has several values; write the key once, with one value");
@@ -133,6 +152,19 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
             "'%s' is not valid; write %s"
                 .formatted(setting.values().getFirst(), type.get().expected()))
         : Optional.empty();
+  }
+
+  private static Optional<String> lineMistake(String key, String line) {
+    ClientRule rule = ClientRule.of(line);
+    if (key.equals(ConfigurationKeys.IDENT)) {
+      return rule.words().size() < 3
+          ? Optional.of("'" + line + "' is too short; write: MAP SYSTEM-USER DATABASE-USER")
+          : Optional.empty();
+    }
+    // The history keeps this message, so the check must not quote a password.
+    String shown = ConfigurationDiff.withoutSecret(key, line);
+    return rule.mistake()
+        .map(m -> "'%s' %s; %s".formatted(shown, m.what().replaceFirst("=.*'", "=...'"), m.fix()));
   }
 
   private Optional<String> leaseProblem(ConfigurationDocument document) {

@@ -42,6 +42,9 @@ final class ConfigurationEditTest {
           failover=10s                       | is a section
           parameters.a b=1                   | is not a name of a parameter
           parameters.a=1; parameters.A=2     | write the key once
+          hba=host all all all trust         | allows logins without a password
+          hba=host a a a ldapbindpasswd=x    | =(hidden)' has 'ldapbindpasswd=...' where
+          ident=map root                     | is too short
           initdb.auth=trust                  | there is no such key
           initdb.locale=de_DE.UTF-8          | the database exists already; keep C.UTF-8
           failover.on_managers_lost=stop     | needs failover.lease_without_watchdog=accepted

@@ -50,6 +50,9 @@ final class ConfigurationHandler {
   }
 
   ChangeConfigurationResponse change(ChangeConfigurationRequest request) {
+    if (request.getDryRun()) {
+      return change(clusters.view(request.getCluster()), request);
+    }
     ClusterId id = clusters.view(request.getCluster()).state().id();
     synchronized (turns.computeIfAbsent(id, _ -> new Object())) {
       return change(clusters.view(id.name()), request);
@@ -76,7 +79,8 @@ final class ConfigurationHandler {
     requireWritesToContinue(view, next.policy());
     ChecksByNodes checks = ChecksByNodes.of(view, next, agents);
     if (!checks.problems().isEmpty()) {
-      throw refusal(Refusal.Reason.BAD_MESSAGE, checks.problems());
+      throw refusal(
+          Refusal.Reason.BAD_MESSAGE, checks.problems().stream().map(edit::withPlace).toList());
     }
     answer.addAllNotes(checks.notes());
     var diff = new ConfigurationDiff(current, next);

@@ -3,6 +3,7 @@ package dev.primacy.manager.rpc;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.ChangeConfigurationRequest;
 import dev.primacy.api.v1.RequestRecord;
 import dev.primacy.os.WallClock;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -88,7 +89,8 @@ final class RequestAudit implements ServerInterceptor {
     void received(Message request) {
       isForHistory = !isDryRun(request);
       record.setCluster(brief(field(request, "cluster").orElse("").toString()));
-      record.setRequest(brief(getMethodDescriptor().getBareMethodName() + arguments(request)));
+      record.setRequest(
+          brief(getMethodDescriptor().getBareMethodName() + arguments(request) + keys(request)));
       log().log("{} requests: {}", record.getBy(), inWords(record.getRequest()));
     }
 
@@ -129,6 +131,16 @@ final class RequestAudit implements ServerInterceptor {
         history.accept(record.build());
       }
     }
+  }
+
+  /** Says what a change was about even if its answer is lost. The values may be passwords. */
+  private static String keys(Message request) {
+    return request instanceof ChangeConfigurationRequest change && !change.getReplaceAll()
+        ? change.getSettingsList().stream()
+            .map(s -> " " + s.getKey())
+            .distinct()
+            .collect(Collectors.joining())
+        : "";
   }
 
   static boolean isDryRun(Message request) {

@@ -62,6 +62,8 @@ class ConfigCommandsIT {
   void whatIsWrongOrUnconfirmedChangesNothing() throws IOException {
     assertThat(refusal("apply", "-f", file("failover:\n  delay: 5s\n  max_in_row: 3")))
         .contains("f.yaml:3", "did you mean failover.max_in_a_row?");
+    assertThat(refusal("apply", "-f", file("parameters:\n  jit: off\n  work_mem: much")))
+        .contains("f.yaml:3", "parameters.work_mem");
     assertThat(refusal("set", "initdb.locale=C")).contains("the database exists");
     assertThat(refusal("set", "synchronous.standbys=0")).contains("weakens durability", "--yes");
     assertThat(config("set", "failover.delay=5s", "--dry-run")).contains("dry run");

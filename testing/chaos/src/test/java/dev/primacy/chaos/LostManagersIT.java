@@ -99,7 +99,6 @@ class LostManagersIT {
     String nearlyTooLong = "x".repeat(ConfigurationEdit.LARGEST_BYTES - 1000);
     run("config", "set", "parameters.app.text=" + nearlyTooLong);
     String configuration = run("config", "show");
-    requireNothingHappened();
     lose(managers.toArray(ManagerId[]::new));
     awaitLeaderWithoutRecord();
     awaitOutput("status", "these managers lack its record", "primacy managers recover");
@@ -107,9 +106,9 @@ class LostManagersIT {
         .as("the name is not free")
         .isNotZero();
     assertThat(run("managers", "recover", "--yes")).contains("failovers are possible again");
+    requireNothingHappened();
     assertThat(run("config", "show")).isEqualTo(configuration);
     run("config", "unset", "parameters.app.text");
-    requireNothingHappened();
     requireFailover();
   }
 

@@ -1,6 +1,5 @@
-package dev.primacy.cli.config;
+package dev.primacy.core.document;
 
-import dev.primacy.core.document.SpellingSuggestion;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -11,7 +10,7 @@ import java.util.regex.Pattern;
  *
  * @param words the fields, with quotes
  */
-record ClientRule(List<String> words) {
+public record ClientRule(List<String> words) {
 
   private static final String LOCAL = "local";
   private static final List<String> TYPES =
@@ -32,20 +31,20 @@ record ClientRule(List<String> words) {
           "pam",
           "bsd",
           "oauth");
-  private static final Pattern FIELD = Pattern.compile("(?:\"[^\"]*\"|[^\\s\"])+");
+  private static final Pattern FIELD = Pattern.compile("(?:\"[^\"]*\"|[^\\s\"])++");
   private static final Pattern ADDRESS_WITHOUT_MASK = Pattern.compile("[0-9.]+|[0-9a-fA-F:]*:.*");
   private static final int ADDRESS = 3;
 
   /** A mistake, and how to correct it. */
-  record Mistake(String what, String fix) {}
+  public record Mistake(String what, String fix) {}
 
-  static ClientRule of(String line) {
+  public static ClientRule of(String line) {
     // A list may have spaces after its commas.
     return new ClientRule(
         FIELD.matcher(line.replaceAll(",\\s+", ",")).results().map(r -> r.group()).toList());
   }
 
-  Optional<Mistake> mistake() {
+  public Optional<Mistake> mistake() {
     if (words.isEmpty() || !TYPES.contains(words.getFirst())) {
       return mistake("is not a line for pg_hba.conf", "begin it with host or hostssl");
     }
