@@ -100,6 +100,11 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
         || !after.postgres().ident().containsAll(before.postgres().ident())) {
       warnings.add("this removes lines of hba or ident: clients that need them cannot log in");
     }
+    if (before.postgres().hba().isEmpty() && !after.postgres().hba().isEmpty()) {
+      warnings.add(
+          "these lines replace the default, which admits a server's own networks: a client"
+              + " needs a line here or in the host's file to log in");
+    }
     return List.copyOf(warnings);
   }
 }

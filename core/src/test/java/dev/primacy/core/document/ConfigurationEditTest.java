@@ -121,6 +121,9 @@ final class ConfigurationEditTest {
     var shorter = new ConfigurationDiff(before, after(before, "hba=local b b peer"));
     assertThat(shorter.lines()).containsExactly("- hba: local a a peer");
     assertThat(shorter.warnings(2)).hasSize(1);
+    assertThat(new ConfigurationDiff(DEFAULT, before).warnings(2))
+        .as("the default rule ends")
+        .hasSize(1);
   }
 
   @ParameterizedTest
