@@ -128,7 +128,11 @@ class PolicyChangeIT {
     assertThat(cluster.server(CLUSTER.primary()).sql("show synchronous_standby_names"))
         .matches(required == 0 ? "" : "ANY " + required + " .*");
     requireWrites();
-    var _ = CLUSTER.awaitSteady();
+    await()
+        .atMost(RealCluster.SOON)
+        .until(() ->
+            status().getNodesList().stream().filter(n -> n.getState().equals("streaming")).count()
+                == 2);
   }
 
   private void requireWrites() {
