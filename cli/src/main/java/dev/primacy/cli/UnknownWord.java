@@ -20,6 +20,7 @@ final class UnknownWord {
           "--accept-data-loss",
           "--primary-is-down",
           "--gone",
+          "--give-up",
           "--lost-managers",
           "--yes");
 

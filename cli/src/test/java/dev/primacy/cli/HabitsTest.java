@@ -72,7 +72,7 @@ final class HabitsTest extends CommandFixture {
         .anyMatch(sentence -> sentence.endsWith("mean 'switchover'?"))
         .noneMatch(sentence ->
             sentence.matches(
-                ".*mean '.*(reinit|remove|delete|replace|recover|failover|loss|gone|down).*"));
+                ".*mean '.*(reinit|remove|delete|replace|recover|failover|loss|give-up|gone|down).*"));
   }
 
   @ParameterizedTest(name = "{0}")

@@ -9,6 +9,7 @@ import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
+import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.output.PauseText;
 import dev.primacy.core.units.Units;
 import dev.primacy.operatorclient.CommandFailure;
@@ -60,8 +61,9 @@ public final class PauseCommand extends FormattedCommand {
 
   @Option(
       names = "--wait",
-      paramLabel = "SECONDS",
-      defaultValue = "30",
+      paramLabel = "TIME",
+      converter = Seconds.class,
+      defaultValue = "30s",
       description =
           "How long to wait for a running operation, and then for the agents. Default: ${DEFAULT-VALUE}.")
   private int wait;

@@ -60,7 +60,7 @@ public final class RestartCommand extends RemoteCommand {
       names = "--wait",
       paramLabel = "TIME",
       converter = Seconds.class,
-      defaultValue = "120",
+      defaultValue = "120s",
       description = "How long to wait for each node. Default: ${DEFAULT-VALUE}.")
   private int wait;
 

@@ -8,6 +8,7 @@ import dev.primacy.api.v1.ResumeResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
+import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.output.PauseText;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
@@ -55,8 +56,9 @@ public final class ResumeCommand extends FormattedCommand {
 
   @Option(
       names = "--wait",
-      paramLabel = "SECONDS",
-      defaultValue = "30",
+      paramLabel = "TIME",
+      converter = Seconds.class,
+      defaultValue = "30s",
       description = "How long to wait until the agents work again. Default: ${DEFAULT-VALUE}.")
   private int wait;
 

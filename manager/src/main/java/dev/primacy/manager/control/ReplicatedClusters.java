@@ -13,11 +13,13 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.Entry.Change;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.decision.DisplayedNode;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.Names;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.os.Deadline;
@@ -26,6 +28,7 @@ import dev.primacy.os.WallClock;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -78,6 +81,26 @@ public final class ReplicatedClusters {
 
   public ClusterView view(String cluster) {
     return snapshot(cluster).view();
+  }
+
+  /**
+   * Returns the reason to refuse a request that needs more standbys: it is only early while some
+   * are on their way.
+   */
+  public static Reason lackOfStandbys(ClusterView view) {
+    ClusterState state = view.state();
+    var onItsWay =
+        Set.of(
+            DisplayedNode.State.DETACHED,
+            DisplayedNode.State.CONNECTING,
+            DisplayedNode.State.CATCHING_UP);
+    boolean isEarly =
+        !(state.operation() instanceof Operation.Steady)
+            || state.primaryEpoch().filter(epoch -> epoch.rules().size() > 1).isPresent()
+            || state.nodes().ids().stream()
+                .filter(id -> state.pauses().of(Optional.of(id)).isEmpty())
+                .anyMatch(id -> onItsWay.contains(DisplayedNode.of(view, id).state()));
+    return isEarly ? Reason.TOO_EARLY : Reason.NOT_READY;
   }
 
   /** Returns the confirmed primary. */

@@ -112,7 +112,7 @@ final class ConfigurationHandler {
         });
     Optional<String> obstacle = PolicyChangePreflight.obstacle(view, next, replayHeld);
     if (obstacle.isPresent()) {
-      throw refusal(Refusal.Reason.NOT_READY, List.of(obstacle.get()));
+      throw refusal(ReplicatedClusters.lackOfStandbys(view), List.of(obstacle.get()));
     }
   }
 

@@ -81,7 +81,8 @@ public record PauseHandler(ReplicatedClusters clusters) {
     ReplicatedClusters.requireNoPause(state);
     NodePausePreflight result = NodePausePreflight.of(view, node);
     if (result == NodePausePreflight.WRITES_STOP) {
-      throw notReady(
+      throw refusal(
+          ReplicatedClusters.lackOfStandbys(view),
           "without %s, writes would stop, because too few other standbys stream. Start, resume or add one first: primacy status %s"
               .formatted(node, state.id()));
     }

@@ -12,6 +12,7 @@ import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.manager.control.FakeLog;
+import dev.primacy.manager.control.ReplicatedClusters;
 import org.junit.jupiter.api.Test;
 
 /** Tests when a standby may be cloned by an operator's order. */
@@ -32,6 +33,15 @@ final class ReinitHandlerTest {
         .map(Node.Rebuild::reason)
         .contains(RebuildReason.REQUESTED);
     assertThat(request("c").getUnderWay()).isTrue();
+  }
+
+  @Test
+  void aLackOfStandbysIsOnlyEarlyWhileTheRuleChanges() {
+    assertThat(ReplicatedClusters.lackOfStandbys(cluster.view()))
+        .isEqualTo(Refusal.Reason.NOT_READY);
+    cluster.pendingRule(1, "b");
+    assertThat(ReplicatedClusters.lackOfStandbys(cluster.view()))
+        .isEqualTo(Refusal.Reason.TOO_EARLY);
   }
 
   @Test
