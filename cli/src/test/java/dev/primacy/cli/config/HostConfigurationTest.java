@@ -180,7 +180,7 @@ final class HostConfigurationTest {
           a state inside the data     | /var/lib/primacy/agent | /var/lib/postgresql/15/main/s | 13:14: agent.state_dir: is inside the data directory, which a clone replaces; choose
           one directory for two       | /var/lib/primacy/agent | /var/lib/primacy/manager    | 1:1: /var/lib/primacy/manager is used twice: manager.data_dir, and agent of orders/pg1: state_dir; change one
           one port for two            | 10.0.0.11:8008      | 10.0.0.11:7402                 | 1:1: 10.0.0.11:7402 is used twice: manager.peers http, and agent of orders/pg1: http; change one
-          a setting of ours           | shared_buffers: 4GB | synchronous_commit: off        | 20:38: agent.postgres.parameters.synchronous_commit: is set by Primacy itself; remove the line
+          a setting of ours           | shared_buffers: 4GB | synchronous_commit: off        | 20:38: agent.postgres.parameters.synchronous_commit: is set by Primacy itself, to
           no name of a parameter      | shared_buffers: 4GB | "shared buffers": 4GB          | 20:36: agent.postgres.parameters.shared buffers: is not a valid parameter name; correct
           WAL without standbys        | shared_buffers: 4GB | wal_level: minimal             | 20:29: agent.postgres.parameters.wal_level: 'minimal' would make standbys impossible; write
           a rule that ends too early  | parameters: {shared_buffers: 4GB} | hba: ["host all all samenet"] | 20:10: agent.postgres.hba: 'host all all samenet' is too short for pg_hba.conf; write: host DATABASE
