@@ -2,6 +2,7 @@ package dev.primacy.fencing;
 
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.os.FailureText;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
@@ -64,7 +65,7 @@ public final class LeaseWatchdog implements AutoCloseable {
       // The next agent would find an older lease and stop the server too early, which is safe.
       LOGGER.warn(
           "cannot save the lease; an agent that restarts may stop PostgreSQL too early: {}",
-          e.getMessage());
+          FailureText.of(e));
     }
   }
 

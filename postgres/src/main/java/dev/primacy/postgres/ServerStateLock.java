@@ -45,6 +45,11 @@ public final class ServerStateLock {
     givenUp = true;
   }
 
+  /** Whether the last effect was asked to end early. */
+  public boolean isGivenUp() {
+    return givenUp;
+  }
+
   /** Returns a deadline for a long effect. It passes at once when the effect is given up. */
   public Deadline deadline(Duration time) {
     return Deadline.in(time, () -> givenUp);

@@ -38,7 +38,7 @@ final class EffectFailureMessage {
         : "";
   }
 
-  private static String what(LocalEffect effect) {
+  static String what(LocalEffect effect) {
     return switch (effect) {
       case CreateDatabaseCluster _ -> "create the database cluster";
       case StartDetached _ -> "start PostgreSQL as a standby";

@@ -399,7 +399,12 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
           case EffectOutcome.Failed failed ->
               Optional.of(EffectFailureMessage.failure(effect, failed.reason()));
         };
-    if (!trouble.equals(before)) {
+    if (instance.lock().isGivenUp()) {
+      // That is no fault, and a server that was launched goes on starting.
+      if (trouble.isPresent() && !(effect instanceof StartDetached)) {
+        LOGGER.info("the agent no longer tries to {}", EffectFailureMessage.what(effect));
+      }
+    } else if (!trouble.equals(before)) {
       trouble.ifPresent(message -> LOGGER.warn("{}", message));
     }
     return outcome instanceof EffectOutcome.Done;

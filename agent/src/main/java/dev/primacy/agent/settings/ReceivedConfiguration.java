@@ -9,6 +9,7 @@ import dev.primacy.core.cluster.PostgresConfiguration;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.OrderMapper;
@@ -157,7 +158,7 @@ public final class ReceivedConfiguration implements AutoCloseable {
       DurableFiles.write(file, kept.toByteArray());
     } catch (IOException e) {
       LOGGER.warn(
-          "cannot save the cluster's configuration, and will try again: {}", e.getMessage());
+          "cannot save the cluster's configuration, and will try again: {}", FailureText.of(e));
       synchronized (this) {
         unsaved = true;
       }

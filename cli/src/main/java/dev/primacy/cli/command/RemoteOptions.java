@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -64,10 +65,17 @@ public final class RemoteOptions {
   private @Nullable Path certificates;
 
   private final CommandContext shell;
+  private Consumer<String> warnings;
   private @Nullable Installation installation;
 
   public RemoteOptions(CommandContext shell) {
     this.shell = shell;
+    warnings = shell::say;
+  }
+
+  /** Sends warnings about certificates to the log of a daemon. */
+  public void warnWith(Consumer<String> log) {
+    warnings = log;
   }
 
   /** Returns a client for the managers. */
@@ -111,7 +119,7 @@ public final class RemoteOptions {
     try {
       return directories.isEmpty()
           ? Optional.empty()
-          : Optional.of(choice.from(new CertificateSearch(directories, shell::say)));
+          : Optional.of(choice.from(new CertificateSearch(directories, warnings)));
     } catch (IOException e) {
       throw new CommandFailure(Exit.CONFIGURATION, String.valueOf(e.getMessage()));
     }

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -70,6 +71,7 @@ public final class PoolerCommand implements Runnable {
     public void run() {
       var log = HostConfiguration.log(HostConfiguration.DEFAULT_FILE, context.environment());
       ProcessLog.use(DaemonCommand.settings(log, context), context.environment());
+      remote.warnWith(LoggerFactory.getLogger(PoolerCommand.class)::warn);
       Optional<TlsFiles> tls = remote.certificate(CertificateRole.CLIENT);
       try {
         String host = Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();

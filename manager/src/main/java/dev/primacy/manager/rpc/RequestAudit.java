@@ -126,7 +126,9 @@ final class RequestAudit implements ServerInterceptor {
               "the request of {} ({}) has ended: {}",
               record.getBy(),
               inWords(record.getRequest()),
-              inWords(record.getAnswer()));
+              record.getAnswer().startsWith("answered")
+                  ? inWords(record.getAnswer())
+                  : record.getAnswer());
       if (isForHistory) {
         history.accept(record.build());
       }
