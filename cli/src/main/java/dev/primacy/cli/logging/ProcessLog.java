@@ -38,6 +38,7 @@ public final class ProcessLog extends ContextAwareBase implements Configurator {
     appender.setName("stderr");
     appender.setTarget("System.err");
     appender.setEncoder(encoder(false));
+    appender.addFilter(new HarmlessRatisErrors());
     appender.start();
     loggers.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(appender);
     setLevels(loggers, Level.WARN);

@@ -7,7 +7,7 @@ import dev.primacy.api.v1.Loss;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Position;
 import dev.primacy.api.v1.UnprovenRule;
-import dev.primacy.cli.terminal.Amounts;
+import dev.primacy.core.units.Amounts;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -7,7 +7,7 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.CommitWait;
 import dev.primacy.api.v1.MissingSyncStandby;
 import dev.primacy.api.v1.NodeStatus;
-import dev.primacy.cli.terminal.Amounts;
+import dev.primacy.core.units.Amounts;
 import java.util.List;
 
 /** Explains to operators that commits hang, which standbys are missing, and what to do. */

@@ -5,12 +5,12 @@ import static java.util.stream.Collectors.joining;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyNode;
-import dev.primacy.cli.terminal.Amounts;
 import dev.primacy.cli.terminal.Columns;
 import dev.primacy.cli.terminal.Columns.Cell;
 import dev.primacy.cli.terminal.EnumText;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
+import dev.primacy.core.units.Amounts;
 import java.util.List;
 
 /**

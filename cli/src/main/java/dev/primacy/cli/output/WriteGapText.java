@@ -4,7 +4,7 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.ReplayPace;
 import dev.primacy.api.v1.WriteGap;
-import dev.primacy.cli.terminal.Amounts;
+import dev.primacy.core.units.Amounts;
 import java.util.List;
 import java.util.Optional;
 

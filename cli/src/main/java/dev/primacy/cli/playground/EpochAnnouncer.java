@@ -2,7 +2,7 @@ package dev.primacy.cli.playground;
 
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
-import dev.primacy.cli.terminal.Amounts;
+import dev.primacy.core.units.Amounts;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.operatorclient.CommandFailure;
 import java.util.List;

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.core.spi.FilterReply;
 import dev.primacy.cli.config.HostConfiguration;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.Map;
+import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.junit.jupiter.api.Test;
 
 final class ProcessLogTest {
@@ -69,6 +71,24 @@ final class ProcessLogTest {
         .isEqualTo(new HostConfiguration.Result.Good<>(new LogSettings("debug", true)));
     assertThat(HostConfiguration.log(none, Map.of("PRIMACY_LOG_LEVEL", "loud")).toString())
         .contains("write debug, info, warning or error");
+  }
+
+  @Test
+  void aCallDuringAStopIsNoErrorButAFullDiskIs() {
+    assertThat(ofRatis(new ServerNotReadyException("closing"))).isEqualTo(FilterReply.DENY);
+    assertThat(ofRatis(new IOException("No space left on device"))).isEqualTo(FilterReply.NEUTRAL);
+  }
+
+  private FilterReply ofRatis(Throwable failure) {
+    return new HarmlessRatisErrors()
+        .decide(
+            new LoggingEvent(
+                "",
+                loggers.getLogger(ProcessLog.RATIS),
+                Level.ERROR,
+                "failed",
+                failure,
+                new Object[0]));
   }
 
   private String line(boolean isJson, boolean isJournal, Throwable failure) {

@@ -34,13 +34,15 @@ public final class ClusterEvents {
 
   private final Function<NoActionReason, String> reasons;
   private final Consumer<LogLine> log;
-  private final MonoTime started;
+
   private final WriteGapMeter gaps = new WriteGapMeter();
   private final Set<Verdict> toldVerdicts = new TreeSet<>();
   private final Set<String> toldReasons = new TreeSet<>();
   private final Set<NodeId> silent = new TreeSet<>();
   private final Set<NodeId> down = new TreeSet<>();
   private Optional<ClusterState> told = Optional.empty();
+  private MonoTime listensSince;
+  private MonoTime nextViewDue;
   private MonoTime hadPrimaryAt;
   private boolean commitsWait;
 
@@ -51,12 +53,14 @@ public final class ClusterEvents {
       Function<NoActionReason, String> reasons, Consumer<LogLine> log, MonoTime now) {
     this.reasons = reasons;
     this.log = log;
-    started = now;
+    listensSince = now;
+    nextViewDue = now;
     hadPrimaryAt = now;
   }
 
   /** Logs what has happened since the last view. */
   public void see(ClusterView view, Optional<NoActionReason> waiting) {
+    noteOwnStall(view);
     Optional<Duration> gap = gaps.next(view);
     ClusterState state = view.state();
     if (told.isEmpty()) {
@@ -80,9 +84,7 @@ public final class ClusterEvents {
     told = Optional.of(state);
     primary.ifPresent(p -> primary(p.primary(), view));
     for (NodeId node : state.nodes().ids()) {
-      if (primary.filter(p -> p.primary().equals(node)).isEmpty()) {
-        otherNode(node, view);
-      }
+      node(node, primary.filter(p -> p.primary().equals(node)).isPresent(), view);
     }
     outage(view, primary.isPresent(), waiting);
     commits(view);
@@ -93,13 +95,26 @@ public final class ClusterEvents {
    * where the present is.
    */
   private boolean mayReplayOldEntries(ClusterView view) {
-    return !lasts(started, LASTING.multipliedBy(2), view)
+    return !lasts(listensSince, LASTING.multipliedBy(2), view)
         && view.state().revision()
             < view.observationsByNode().values().stream()
                 .flatMap(node -> node.report().stream())
                 .mapToLong(heard -> heard.report().memory().accepted().index())
                 .max()
                 .orElse(Long.MAX_VALUE);
+  }
+
+  /** A manager whose own host has stalled must not blame the agents for the silence. */
+  private void noteOwnStall(ClusterView view) {
+    if (lasts(nextViewDue, LASTING, view)) {
+      log.accept(
+          warning(
+              "this manager did not run for %s, probably because its host has stalled"
+                  .formatted(Amounts.millis(view.now().millisSince(nextViewDue)))));
+      listensSince = view.now();
+      hadPrimaryAt = view.now();
+    }
+    nextViewDue = view.calmUntil().isBefore(view.now()) ? view.now() : view.calmUntil();
   }
 
   private void primary(NodeId node, ClusterView view) {
@@ -119,11 +134,11 @@ public final class ClusterEvents {
     }
   }
 
-  private void otherNode(NodeId node, ClusterView view) {
+  private void node(NodeId node, boolean isPrimary, ClusterView view) {
     Optional<NodeObservations.Heard> last = view.observations(node).report();
-    MonoTime heardAt = last.map(NodeObservations.Heard::at).orElse(started);
+    MonoTime heardAt = last.map(NodeObservations.Heard::at).orElse(listensSince);
     if (lasts(heardAt, LASTING, view)) {
-      if (silent.add(node)) {
+      if (!isPrimary && lasts(listensSince, LASTING, view) && silent.add(node)) {
         log.accept(
             warning(
                 "the agent of %s has not answered for %s"

@@ -7,6 +7,7 @@ import dev.primacy.core.events.LogLine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -98,6 +99,13 @@ final class LogTranscriptTest {
     List.of("pg2", "pg3").forEach(node -> cluster.node(node).comeBack());
     cluster.run(10_000);
     assertThat(warnings()).contains("pg2 is now primary (epoch 2)");
+  }
+
+  @Test
+  void aManagerThatHasStalledBlamesNoAgent() {
+    cluster.stall(Duration.ofSeconds(20));
+    cluster.run(10_000);
+    assertThat(warnings()).singleElement().asString().startsWith("this manager did not run for");
   }
 
   private List<String> warnings() {

@@ -24,6 +24,7 @@ import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.time.MonoTime;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,6 +87,11 @@ final class ScenarioCluster {
     List<String> since = List.copyOf(diary);
     diary.clear();
     return since;
+  }
+
+  /** Lets time pass in which no process runs. */
+  void stall(Duration time) {
+    now = now.plus(time);
   }
 
   /** A line in the log of a manager, or of a node's agent. */

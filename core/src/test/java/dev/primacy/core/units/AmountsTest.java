@@ -1,4 +1,4 @@
-package dev.primacy.cli.terminal;
+package dev.primacy.core.units;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
