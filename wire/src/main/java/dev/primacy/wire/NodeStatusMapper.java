@@ -18,6 +18,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.NodeObservations;
+import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.preflight.StandbySettingsCheck;
 import dev.primacy.core.view.ClusterView;
@@ -225,6 +226,11 @@ public final class NodeStatusMapper {
     state.history().stream()
         .filter(
             operation -> operation.epoch().equals(state.epoch()) && operation.planned().isEmpty())
+        .filter(operation ->
+            operation
+                .problem()
+                .filter(p -> p.kind() == OperationProblem.Kind.PROMOTED_BY_HAND)
+                .isEmpty())
         .forEach(failover ->
             standing.setFailoverCause(
                 failover.forced().isPresent()

@@ -6,7 +6,7 @@ import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.output.StatusText;
-import dev.primacy.cli.terminal.Amounts;
+import dev.primacy.core.units.Amounts;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;

@@ -14,6 +14,7 @@ import dev.primacy.core.evidence.Loss;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.units.Amounts;
 import java.time.Duration;
 import java.util.List;
@@ -121,8 +122,14 @@ final class StateChanges {
         case ABORTED ->
             log.accept(
                 warning(
-                    "the switchover was given up, and %s stays primary%s; to see why: primacy explain %s"
-                        .formatted(now.cause().node(), writes, after.id())));
+                    "the %s was given up, and %s stays primary%s; to see why: primacy explain %s"
+                        .formatted(
+                            now.planned().filter(Switchover::isRestart).isPresent()
+                                ? "restart"
+                                : "switchover",
+                            now.cause().node(),
+                            writes,
+                            after.id())));
         case UNDER_WAY, SUPERSEDED -> {}
       }
     }
@@ -154,8 +161,11 @@ final class StateChanges {
         .planned()
         .map(s ->
             info(
-                "a switchover from %s to %s begins, requested by %s"
-                    .formatted(s.from(), s.to(), s.requestedBy())))
+                s.isRestart()
+                    ? "a restart of the primary %s begins, requested by %s"
+                        .formatted(s.from(), s.requestedBy())
+                    : "a switchover from %s to %s begins, requested by %s"
+                        .formatted(s.from(), s.to(), s.requestedBy())))
         .or(() ->
             operation
                 .forced()
