@@ -4,10 +4,13 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CERTIFICA
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_TLS_NOT_REQUIRED;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNVERIFIED_SERVER;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.bouncycastle.asn1.x509.KeyPurposeId.id_kp_clientAuth;
 import static org.bouncycastle.asn1.x509.KeyPurposeId.id_kp_serverAuth;
 
+import dev.primacy.agent.copy.CopySource;
 import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.core.id.Address;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.Detach;
@@ -21,6 +24,7 @@ import dev.primacy.monitor.ConnectionProbe;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.PostgresTls;
 import dev.primacy.postgres.session.SessionOptions;
 import dev.primacy.tls.TestCa;
@@ -99,6 +103,7 @@ class PostgresTlsIT {
       // Such a server asks its clients for a certificate.
       source.parameter("ssl_ca_file", ca.directory().resolve(TlsFiles.ROOTS).toString());
       TestServer fresh = parted.cluster.server("c");
+      fresh.restartAgent(alsoListening(fresh.config, "127.0.0.7"));
       TestServer standby = parted.cluster.detached("d");
       parted.a.config.tlsDirectory().require(true);
       standby.config.tlsDirectory().require(true);
@@ -156,6 +161,10 @@ class PostgresTlsIT {
       fresh.does(new Clone(source.address(), 41));
       fresh.does(new StartDetached());
       assertThat(fresh.sql("show ssl_cert_file")).startsWith(fresh.config.stateDir().toString());
+      // It answers at its second address too, but its certificate does not name that one.
+      Address second = new Address("127.0.0.7", fresh.config.listen().port());
+      assertThatThrownBy(new CopySource(standby.config, second)::tablespaces)
+          .hasMessageContaining("127.0.0.7 could not be verified");
     }
   }
 
@@ -206,6 +215,27 @@ class PostgresTlsIT {
         Optional.empty(),
         Optional.of(new PostgresTls.KeyFiles(file, file)),
         List.of(trusted.directory().resolve(TlsFiles.ROOTS)));
+  }
+
+  private static LocalServerSettings alsoListening(LocalServerSettings c, String host) {
+    return new LocalServerSettings(
+        c.binDir(),
+        c.dataDir(),
+        c.walDir(),
+        c.configFile(),
+        c.hbaFile(),
+        c.stateDir(),
+        c.listen(),
+        List.of(host),
+        c.tls(),
+        c.admin(),
+        c.replication(),
+        c.parameters(),
+        c.hba(),
+        c.ident(),
+        c.roles(),
+        c.cluster(),
+        c.times());
   }
 
   private static Path presentByHand(TestServer server, Path issued) throws Exception {
