@@ -138,6 +138,8 @@ public final class HostSettingsWatch {
   public void reviewIfDue(LocalFacts facts) throws SQLException, IOException {
     if (next.hasPassed() || reviewedIncarnation != facts.incarnation()) {
       next = Deadline.in(INTERVAL);
+      // Later versions wait for the end of the pause.
+      loadedVersion = loadedVersion > 0 ? loadedVersion : instance.config().cluster().version();
       review(instance.config());
       reviewedIncarnation = facts.incarnation();
     }

@@ -145,6 +145,12 @@ public final class RestartCommand extends RemoteCommand {
   }
 
   private static void requireStartable(ClusterStatus status, NodeStatus node) {
+    if (node.getAgentPaused()) {
+      throw new CommandFailure(
+          Exit.FAILED,
+          "nothing was restarted, because %s is paused; primacy status shows how to resume"
+              .formatted(node.getName()));
+    }
     List<String> obstacles =
         findings(
             status,

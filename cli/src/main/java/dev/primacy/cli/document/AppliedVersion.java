@@ -56,6 +56,7 @@ record AppliedVersion(ManagerClient managers, String cluster, long version) {
     return node.getDetails().hasConfigurationVersion()
         && node.getDetails().getConfigurationVersion() < version
         && node.getReportedMillisAgo() < SILENT_MILLIS
+        && !node.getAgentPaused()
         && node.getDetails().getFindingsList().stream().noneMatch(this::isRefusal);
   }
 

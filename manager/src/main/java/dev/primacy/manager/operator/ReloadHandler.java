@@ -20,7 +20,11 @@ record ReloadHandler(ReplicatedClusters clusters, AgentStreams agents) {
         request.getNode().isEmpty()
             ? state.nodes().ids()
             : List.of(ReplicatedClusters.node(state, request.getNode()));
-    List<NodeId> asked = nodes.stream().filter(agents.connected(state.id())::contains).toList();
+    List<NodeId> asked =
+        nodes.stream()
+            .filter(agents.connected(state.id())::contains)
+            .filter(node -> !state.pauses().names(node))
+            .toList();
 
     List<Optional<NodeReload>> answers = agents.configurations().reload(state.id(), asked);
     ReloadResponse.Builder response = ReloadResponse.newBuilder();
@@ -30,7 +34,12 @@ record ReloadHandler(ReplicatedClusters clusters, AgentStreams agents) {
       response.addNodes(
           answer
               .map(NodeReload::toBuilder)
-              .orElseGet(() -> NodeReload.newBuilder().setProblem("its agent does not answer"))
+              .orElseGet(() ->
+                  NodeReload.newBuilder()
+                      .setProblem(
+                          state.pauses().names(node)
+                              ? "it is paused; to reload it by hand: select pg_reload_conf()"
+                              : "its agent does not answer"))
               .setNode(node.name()));
     }
     return response.build();
