@@ -197,9 +197,11 @@ public final class StatusText {
               .formatted(
                   configured,
                   rule.getRequired(),
-                  rule.getRequired() < configured
-                      ? "enough standbys have caught up"
-                      : "the primary has loaded the change"));
+                  PauseText.isPaused(cluster)
+                      ? "the pause ends"
+                      : rule.getRequired() < configured
+                          ? "enough standbys have caught up"
+                          : "the primary has loaded the change"));
     }
     return rule.getLeasePending()
         ? Optional.of(

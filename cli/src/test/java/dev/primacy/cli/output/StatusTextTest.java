@@ -61,6 +61,20 @@ final class StatusTextTest {
   }
 
   @Test
+  void statusSaysWhatIsConfiguredButNotInForce() {
+    ClusterStatus.Builder cluster = Answers.cluster().toBuilder();
+    cluster.getPolicyBuilder().setRequired(2);
+    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
+        .contains(
+            "  synchronous.standbys is 2, but 1 is in force until enough standbys have caught up");
+
+    cluster.getPolicyBuilder().setRequired(1);
+    cluster.getDurabilityBuilder().setLeasePending(true);
+    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
+        .anyMatch(line -> line.startsWith("  the changed lease"));
+  }
+
+  @Test
   void statusSaysWhatIsUnderWayAndWhatIsWaitedFor() {
     StatusResponse underWay =
         StatusResponse.newBuilder()

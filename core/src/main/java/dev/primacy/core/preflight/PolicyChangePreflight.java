@@ -53,7 +53,9 @@ public final class PolicyChangePreflight {
     }
     List<String> unfit = new ArrayList<>();
     for (NodeId node : standbys) {
-      if (!streams(view, node)) {
+      if (view.state().pauses().names(node)) {
+        unfit.add(node + " is paused");
+      } else if (!streams(view, node)) {
         unfit.add(node + " does not stream from the primary");
       } else if (next.remoteApply() && (replayHeld.contains(node) || hasBacklog(view, node))) {
         unfit.add("the replay of " + node + " is paused, delayed or far behind");
@@ -93,6 +95,9 @@ public final class PolicyChangePreflight {
             notes.add(
                 "a primary whose commits wait for no standby stops after %s without the managers"
                     .formatted(Units.formatTime(lease.length()))));
+    if (view.state().isPaused() && !next.equals(now)) {
+      notes.add("the cluster is paused, so commits stay as they are until: primacy resume");
+    }
     return notes;
   }
 

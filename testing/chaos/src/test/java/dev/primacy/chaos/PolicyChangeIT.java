@@ -42,7 +42,7 @@ class PolicyChangeIT {
   /** The delay is far above the stall, so that a busy machine cannot make up the difference. */
   @Test
   void aStalledHostWithTheLeaderKeepsItsPrimaryAndACrashWaitsForNothing() {
-    Duration delay = Duration.ofSeconds(Long.getLong("delay", 30));
+    Duration delay = Duration.ofSeconds(30);
     set("failover.delay=%ds".formatted(delay.toSeconds()));
     NodeId primary = CLUSTER.primary();
     long epoch = CLUSTER.epoch();
@@ -145,7 +145,7 @@ class PolicyChangeIT {
 
   private void set(String settings) {
     Run run = run(settings);
-    System.out.println(run);
+
     assertThat(run.exit()).as("%s", run).isZero();
   }
 

@@ -255,7 +255,15 @@ public final class CanaryWorlds {
     worlds.put(Safeguard.STOP_AT_LEASE_EXPIRY, CanaryWorlds::alone);
     worlds.put(Safeguard.ASYNC_RULE_NEEDS_LEASE, CanaryWorlds::alone);
     worlds.put(Safeguard.LEASE_KNOWN_TO_PRIMARY, CanaryWorlds::changingLeases);
-    worlds.put(Safeguard.WAIT_FOR_LONGEST_LEASE, CanaryWorlds::changingLeases);
+    worlds.put(
+        Safeguard.WAIT_FOR_LONGEST_LEASE,
+        s ->
+            tight(s, CHANGE_LEASE, CHANGE_LEASE, CHANGE_LEASE, CHANGE_LEASE, CUT_NODE)
+                .required(0)
+                .lossBound(1_000_000)
+                .leaseMillis(600)
+                .targetedFaults(0)
+                .faultsLastMillis(6000));
     worlds.put(Safeguard.LEASE_BEFORE_ITS_ORDER, CanaryWorlds::changingLeases);
   }
 
