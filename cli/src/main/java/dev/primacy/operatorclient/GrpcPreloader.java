@@ -1,7 +1,7 @@
 package dev.primacy.operatorclient;
 
 import dev.primacy.api.v1.OperatorProto;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.NameResolverRegistry;
 import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSsl;
 
 /**
@@ -21,8 +21,7 @@ public final class GrpcPreloader {
 
   private static void load() {
     var _ = OpenSsl.isAvailable();
-    // A channel connects only for its first call.
-    NettyChannelBuilder.forAddress("127.0.0.1", 1).usePlaintext().build().shutdownNow();
+    var _ = NameResolverRegistry.getDefaultRegistry();
     var _ = OperatorProto.getDescriptor();
   }
 
