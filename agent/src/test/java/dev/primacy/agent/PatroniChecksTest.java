@@ -8,6 +8,7 @@ import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
@@ -76,6 +77,26 @@ final class PatroniChecksTest {
     assertThat(
             new PatroniChecks(report, Optional.empty(), _ -> true).passes(URI.create("/primary")))
         .isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "WRITES, a, /primary, true",
+    "READS, a, /primary, false",
+    "READS, b, /replica, true",
+    "NOTHING, b, /replica, false"
+  })
+  void aPausedNode(Goal.Paused.Serving serving, String node, URI request, boolean passes) {
+    AgentReport report =
+        ClusterBuilder.aCluster()
+            .withPrimary("a")
+            .withStandby("b")
+            .memory(node, m -> m.goal(new Goal.Paused(serving)))
+            .observationsByNode()
+            .report(node);
+
+    assertThat(new PatroniChecks(report, Optional.empty(), _ -> true).passes(request))
+        .isEqualTo(passes);
   }
 
   private static AgentReport standby() {

@@ -7,6 +7,7 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREADABL
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.Pause;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
@@ -16,6 +17,7 @@ import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.command.Seconds;
+import dev.primacy.cli.output.PauseText;
 import dev.primacy.cli.output.ServerFindingText;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.operatorclient.CommandFailure;
@@ -82,6 +84,7 @@ public final class RestartCommand extends RemoteCommand {
     StatusRequest request = StatusRequest.newBuilder().setCluster(name).build();
     ClusterStatus status = managers.leader(o -> o.status(request)).getClusters(0);
     List<NodeStatus> nodes = inOrder(status);
+    requireNoPause(status);
     nodes.forEach(next -> requireStartable(status, next));
     NodeStatus last = nodes.getLast();
     boolean withPrimary = last.getRole() == Role.ROLE_PRIMARY;
@@ -142,6 +145,18 @@ public final class RestartCommand extends RemoteCommand {
             && StandbyLimits.NAMES.contains(finding.getName())
             && (!finding.getOther().matches("\\d{1,18}")
                 || Long.parseLong(finding.getOther()) < Long.parseLong(finding.getValue())));
+  }
+
+  /** The managers would refuse too, but only after other nodes were restarted. */
+  private void requireNoPause(ClusterStatus status) {
+    for (Pause pause : status.getPausesList()) {
+      if (rolling || pause.getNode().isEmpty() || pause.getNode().equals(node)) {
+        throw new CommandFailure(
+            Exit.FAILED,
+            "nothing was restarted, because of a pause; first: "
+                + PauseText.resume(status.getName(), pause));
+      }
+    }
   }
 
   private static void requireStartable(ClusterStatus status, NodeStatus node) {

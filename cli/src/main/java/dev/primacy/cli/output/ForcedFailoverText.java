@@ -54,7 +54,7 @@ public final class ForcedFailoverText {
               ? ""
               : ", minus %d bytes that the primary may have written after its last report"
                   .formatted(plan.getUnseenBytes());
-      return "epoch %d, rule %d: commits waited for no standby; a failover may lose %d bytes"
+      return "epoch %d, rule %d: commits may have waited for no standby; a failover may lose %d bytes"
               .formatted(gap.getEpoch(), gap.getNumber(), plan.getLossBoundBytes())
           + unseen;
     }

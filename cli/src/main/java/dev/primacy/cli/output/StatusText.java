@@ -253,7 +253,9 @@ public final class StatusText {
 
   /** A primary is "healthy" only if commits work, and a standby only if it could take over. */
   private static Cell verdict(ClusterStatus cluster, NodeStatus node) {
-    if (node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_PAUSED) {
+    // A server that an operator has stopped has not crashed.
+    if (node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_PAUSED
+        || (node.getAgentPaused() && node.getState().equals("down"))) {
       return Cell.of("paused", Tone.UNSETTLED);
     }
     if (node.getVerdict() == Verdict.VERDICT_HEALTHY) {

@@ -49,7 +49,7 @@ final class TextTest {
         .setNumber(7)
         .setRule("nobody");
     assertThat(String.join("\n", ExplainText.of(answer.build(), TerminalCapabilities.PLAIN)))
-        .contains("commits waited for no standby; a failover may lose 32 bytes")
+        .contains("commits may have waited for no standby; a failover may lose 32 bytes")
         .contains("up to 96 bytes of the WAL of n1 would be lost");
   }
 

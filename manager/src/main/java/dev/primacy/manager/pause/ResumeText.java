@@ -23,7 +23,7 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
         .setNode(node.name())
         .setPassed(passed)
         .setFound(node + " " + found())
-        .setNext(passed && !finding.isSafe() ? "it is given up: " + cost() : next())
+        .setNext(passed && !finding.isSafe() ? cost() : next())
         .build();
   }
 

@@ -54,9 +54,7 @@ class PauseIT {
     run(0, "pause", "--reason", "new disks");
     pgCtl(standby, "stop");
     pgCtl(primary, "stop");
-    ProcessHandle agent = cluster.agent(primary).orElseThrow();
-    agent.destroyForcibly();
-    agent.onExit().join();
+    killAgent(primary);
     cluster.startAgent(primary);
     await()
         .atMost(RealCluster.SOON)
@@ -140,6 +138,33 @@ class PauseIT {
     awaitWrites();
     assertThat(cluster.server(primary).postmaster()).isEmpty();
     run(0, "resume", "--node", primary.name());
+  }
+
+  @Test
+  void anOperatorReplacesAPrimaryWhoseHostIsLostDuringAPause() {
+    run(0, "pause");
+    pgCtl(primary, "stop");
+    killAgent(primary);
+
+    run(0, "resume", "--give-up", primary.name());
+    assertThat(run(1, "failover", "--to", standby.name(), "--yes")).contains("--primary-is-down");
+    run(
+        0,
+        "failover",
+        "--to",
+        standby.name(),
+        "--yes",
+        "--primary-is-down",
+        "--accept-data-loss",
+        "0");
+    awaitWrites();
+    cluster.startAgent(primary);
+  }
+
+  private void killAgent(NodeId node) {
+    ProcessHandle agent = cluster.agent(node).orElseThrow();
+    agent.destroyForcibly();
+    agent.onExit().join();
   }
 
   private void awaitWrites() {

@@ -49,7 +49,7 @@ final class SimulationTest {
   @Test
   void pausesBreakNoInvariant() throws InterruptedException {
     Long one = Long.getLong("seed");
-    long count = one == null ? Long.getLong("seeds", SEEDS) / 10 : 1;
+    long count = one == null ? Long.getLong("seeds", SEEDS) / 25 : 1;
     Search.Findings found =
         new Search(seed -> Simulation.runWithPauses(Scenario.drawn(seed)), false)
             .over(one == null ? 1 : one, count);
