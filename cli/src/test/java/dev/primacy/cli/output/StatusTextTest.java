@@ -285,7 +285,7 @@ final class StatusTextTest {
         .contains(
             "  n2: shared_buffers is 32MB, and will be 64MB after a restart of PostgreSQL: primacy"
                 + " restart orders --node n2",
-            "  n2: ALTER SYSTEM sets work_mem to 1GB, but primacy.yaml says 64MB; to use that, run on"
+            "  n2: ALTER SYSTEM sets work_mem to 1GB, but Primacy's configuration says 64MB; to use that, run on"
                 + " n2: alter system reset work_mem; select pg_reload_conf()");
   }
 
