@@ -89,8 +89,7 @@ public final class RestartCommand extends RemoteCommand {
     NodeStatus last = nodes.getLast();
     boolean withPrimary = last.getRole() == Role.ROLE_PRIMARY;
     boolean lowers =
-        rolling
-            && withPrimary
+        withPrimary
             && last.getDetails().getFindingsList().stream()
                 .anyMatch(RestartCommand::mayLowerALimit);
     boolean stays = inPlace || lowers || status.getNodesCount() == 1;

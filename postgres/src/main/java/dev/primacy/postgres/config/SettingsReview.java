@@ -150,9 +150,12 @@ public final class SettingsReview {
         .forEach(name -> {
           Line line = Objects.requireNonNull(lines.get(name));
           String wanted = configured.getOrDefault(name, "");
+          // The agent itself writes this one into postgresql.auto.conf at each start.
+          boolean waits = name.equals("full_page_writes");
           findings.add(
               ServerFinding.newBuilder()
-                  .setKind(SERVER_FINDING_KIND_OVERRIDDEN)
+                  .setKind(
+                      waits ? SERVER_FINDING_KIND_RESTART_PENDING : SERVER_FINDING_KIND_OVERRIDDEN)
                   .setName(name)
                   .setValue(line.value())
                   .setOther(wanted)
