@@ -5,8 +5,16 @@ all:
     ansible_pipelining: true # faster
     primacy_package: "{{ inventory_dir }}/packages/target/primacy.deb"
     primacy_cluster: orders
-    primacy_parameters:
-      shared_buffers: 256MB
+    primacy_configuration:
+      parameters:
+        shared_buffers: 256MB
+    primacy_roles:
+      - name: app
+        # Makes the file app.password with a random password. A value from Ansible Vault works too.
+        password: "{{ lookup('password', inventory_dir ~ '/app.password chars=ascii_letters,digits') }}"
+    primacy_databases:
+      - name: shop
+        owner: app
 
 # The hosts that decide about failovers: three or five. They can be other hosts than the nodes.
 primacy_managers:
@@ -20,4 +28,15 @@ primacy_nodes:
   hosts:
     pg1:
     pg2:
+    pg3:
+
+# Optional: the hosts with PgBouncer, and those with HAProxy. They can be other hosts than the nodes.
+# One kind is enough. Give it two hosts, so that clients can go on when one is lost.
+primacy_pgbouncer:
+  hosts:
+    pg1:
+    pg2:
+
+primacy_haproxy:
+  hosts:
     pg3:

@@ -1,6 +1,7 @@
 ---
 - name: Install PostgreSQL with Primacy
-  hosts: primacy_managers:primacy_nodes
+  # A list of the groups would warn about each one that the inventory lacks.
+  hosts: ~primacy_(managers|nodes|pgbouncer|haproxy)$
   gather_facts: false
   become: true
   any_errors_fatal: true
@@ -8,9 +9,25 @@
     - role: primacy.postgresql.host
     - role: primacy.postgresql.certificates
     - role: primacy.postgresql.manager
-      when: primacy_is_manager
     - role: primacy.postgresql.agent
       when: primacy_is_node
 
 - name: Bring changes into effect
   ansible.builtin.import_playbook: upgrade.yml
+
+- name: Connect the applications
+  hosts: ~primacy_(nodes|pgbouncer|haproxy)$
+  gather_facts: false
+  become: true
+  any_errors_fatal: true
+  roles:
+    - role: primacy.postgresql.databases
+      when: inventory_hostname == primacy_first_host
+    - role: primacy.postgresql.pooler
+      when: primacy_poolers | length > 0
+  tasks:
+    - name: Sum up
+      ansible.builtin.import_role:
+        name: primacy.postgresql.host
+        tasks_from: summary
+      when: inventory_hostname == primacy_first_host and not ansible_check_mode

@@ -1,2 +1,3 @@
 ---
-primacy_cluster_options: []
+primacy_configuration: {}
+primacy_overwrite_configuration: false

@@ -7,8 +7,11 @@ argument_specs:
         description: The name of the cluster.
         type: str
         required: true
-      primacy_cluster_options:
-        description: Options of `primacy cluster create`, for example --async. Only the first installation uses them.
-        type: list
-        elements: str
-        default: []
+      primacy_configuration:
+        description: The configuration of the cluster, as `primacy config show` prints it, without `version`.
+        type: dict
+        default: {}
+      primacy_overwrite_configuration:
+        description: Whether primacy_configuration also replaces changes that were made with `primacy config`.
+        type: bool
+        default: false

@@ -1,36 +1,31 @@
 ---
-- name: Ask the managers which clusters exist
-  ansible.builtin.command:
-    cmd: "{{ primacy_command }} status --output json"
-  environment: "{{ primacy_environment }}"
-  register: primacy_status
-  until: primacy_status is not failed
-  retries: "{{ (primacy_patience / 2) | int }}"
-  delay: 2
-  changed_when: false
-  # Without a leader, a manager may answer with an old state.
-  failed_when: not ansible_check_mode and (primacy_status.rc != 0 or 'MANAGER_ROLE_LEADER' not in primacy_status.stdout)
-  check_mode: false
-  delegate_to: localhost
-  become: false
-  when: primacy_creates_cluster
-
+# Exit code 4 means that the managers may still do it, or not. So this is repeated until the cluster exists.
 - name: Create the cluster
-  ansible.builtin.command:
-    cmd: "{{ primacy_command }} cluster create {{ primacy_cluster }} {{ primacy_cluster_options | join(' ') }} --timeout 60"
+  ansible.builtin.shell:
+    cmd: |
+      document=$(cat)
+      for attempt in 1 2 3 4 5; do
+        said=$({{ primacy_command }} cluster create {{ primacy_cluster }} --file - --timeout 60 2>&1 <<END
+      $document
+      END
+        ) && exit
+        case "$? $said" in *'there is already a cluster'*) exit 0 ;; [34]' '*) ;; *) break ;; esac
+      done
+      echo "$said" >&2
+      exit 1
+    stdin: "{{ primacy_configuration | default({}) | to_nice_yaml }}"
     creates: /never
   environment: "{{ primacy_environment }}"
+  vars:
+    ansible_no_target_syslog: true # the configuration may contain passwords
   register: primacy_created
-  # Exit code 4 means that the managers may still do it, or not. So this is repeated until the cluster exists.
-  until: primacy_created is not failed
-  retries: "{{ (primacy_patience / 2) | int }}"
-  delay: 2
-  failed_when: primacy_created.rc != 0 and 'there is already a cluster' not in primacy_created.stderr
   delegate_to: localhost
   become: false
-  when:
-    - primacy_creates_cluster
-    - primacy_cluster not in (primacy_status.stdout | default('{}', true) | from_json).clusters | default([]) | map(attribute='name')
+  when: not primacy_status_of_cluster and inventory_hostname == primacy_first_host
+
+- name: Remember its configuration # noqa: no-handler
+  ansible.builtin.import_tasks: remember.yml
+  when: primacy_created is changed
 
 - name: Start the agent
   ansible.builtin.systemd:
@@ -52,4 +47,11 @@
   ansible.builtin.include_role:
     name: primacy.postgresql.host
     tasks_from: healthy
-  when: inventory_hostname in primacy_started_agents[:1]
+  when: inventory_hostname == primacy_first_host and primacy_started_agents | length > 0
+
+# After new nodes have joined, because it may ask for more synchronous standbys.
+- name: Configure the cluster
+  ansible.builtin.include_tasks: configure.yml
+  vars:
+    ansible_no_target_syslog: true # the configuration may contain passwords
+  when: primacy_created is not changed and inventory_hostname == primacy_first_host

@@ -1,7 +1,7 @@
 ---
-# The first node of each cluster creates it.
-primacy_creates_cluster: "{{ inventory_hostname == groups['primacy_nodes'] | map('extract', hostvars)
-  | selectattr('primacy_cluster', 'eq', primacy_cluster) | map(attribute='inventory_hostname') | first }}"
-primacy_started_agents: "{{ ansible_play_hosts | map('extract', hostvars)
-  | selectattr('primacy_agent.changed', 'defined') | selectattr('primacy_agent.changed')
-  | map(attribute='inventory_hostname') }}"
+primacy_started_agents: "{{ primacy_cluster_nodes | map('extract', hostvars, 'primacy_agent') | select('defined') | select('changed') }}"
+# What the playbook has applied last. It tells a change of the inventory from one by `primacy config`.
+primacy_applied_file: "{{ primacy_certificates }}/{{ primacy_cluster }}.applied.yaml"
+primacy_applied: "{{ lookup('ansible.builtin.file', primacy_applied_file) | from_yaml if primacy_applied_file is ansible.builtin.exists else {} }}"
+primacy_apply: "{{ primacy_command }} config apply {{ primacy_cluster }} --file - --output json"
+primacy_change: "{{ primacy_compared.stdout | from_json }}"

@@ -1,5 +1,7 @@
 ---
 primacy_certificate_days: 365
 primacy_certificate_renewal_days: 60
-primacy_operator: "{{ (query('ansible.builtin.fileglob', primacy_certificates ~ '/operator-*.pem') | map('basename')
-  | map('regex_replace', '^operator-(.*)[.]pem$', '\\1') + [lookup('ansible.builtin.pipe', 'id -un')]) | first }}"
+primacy_certificate_names: []
+primacy_root_is_operator: true
+primacy_operator: "{{ ((query('ansible.builtin.fileglob', primacy_certificates ~ '/operator-*.pem') if primacy_certificates is ansible.builtin.exists else [])
+  | map('basename') | map('regex_replace', '^operator-|[.]pem$', '')) | first | default('') or lookup('ansible.builtin.pipe', 'id -un') }}"

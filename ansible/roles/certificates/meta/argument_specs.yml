@@ -12,6 +12,15 @@ argument_specs:
         type: int
         default: 60
       primacy_operator:
-        description: Your name in the certificate with which you give orders to the managers.
+        description: Your name in the certificate with which you send requests to the managers.
         type: str
         default: the name in your certificate, or else your user name
+      primacy_certificate_names:
+        description: More names and addresses by which clients reach PostgreSQL or PgBouncer on this host, for sslmode=verify-full.
+        type: list
+        elements: str
+        default: []
+      primacy_root_is_operator:
+        description: Whether root on a node gets an operator's certificate. With it, root can change all clusters of these managers.
+        type: bool
+        default: true

@@ -16,11 +16,25 @@
   delegate_to: localhost
   become: false
 
-- name: Look for certificates that are missing, end soon, or are from a former authority
+# The commands on your machine need a directory with only one operator's certificate.
+- name: Make a directory for the certificates of root on the nodes
+  ansible.builtin.shell:
+    cmd: cd {{ primacy_certificates | quote }} && mkdir -p -m 700 nodes && ln -sf ../ca.pem ../roots.pem nodes/
+    creates: "{{ primacy_certificates }}/nodes/roots.pem"
+  run_once: true
+  delegate_to: localhost
+  become: false
+
+- name: Look for certificates that are missing, end soon, lack a name, or are from a former authority
   ansible.builtin.shell:
     cmd: >-
       openssl x509 -noout -checkend {{ primacy_certificate_renewal_days * 86400 }} -in {{ file | quote }} &&
-      if [ -f {{ authority | quote }} ]; then openssl verify -CAfile {{ authority | quote }} {{ file | quote }}; fi
+      if [ -f {{ authority | quote }} ]; then
+      {% for name in item.names | default([]) %}
+      openssl verify -CAfile {{ authority | quote }}
+      -verify_{{ 'ip' if name is match('[0-9.]+$|.*:') else 'hostname' }} {{ name | quote }} {{ file | quote }} &&
+      {% endfor %}
+      openssl verify -CAfile {{ authority | quote }} {{ file | quote }}; fi
   loop: "{{ primacy_own_certificates }}"
   loop_control:
     label: "{{ item.file }}"
@@ -37,8 +51,8 @@
 - name: Issue these certificates
   ansible.builtin.command:
     cmd: >-
-      {{ primacy_command }} cert issue {{ item.item.holder }} --host {{ primacy_address }}
-      --days {{ primacy_certificate_days }} --dir {{ primacy_certificates | quote }}
+      {{ primacy_command }} cert issue {{ item.item.holder }} --host {{ item.item.names | default([primacy_address]) | unique | join(',') | quote }}
+      --days {{ primacy_certificate_days }} --dir {{ (primacy_certificates ~ '/' ~ item.item.file) | dirname | quote }}
     creates: /never
   loop: "{{ primacy_valid.results | rejectattr('rc', 'eq', 0) }}"
   loop_control:
@@ -53,6 +67,13 @@
     mode: "0755"
   when: "'roots.pem' not in primacy_found.stdout | default('')"
 
+- name: Make or remove the directory of root's certificate
+  ansible.builtin.shell:
+    cmd: "{{ 'install -d -m 700 /etc/primacy/operator && ln -s ../tls/roots.pem /etc/primacy/operator/'
+      if primacy_has_root_certificate else 'rm -r /etc/primacy/operator' }}" # noqa: command-instead-of-shell
+    creates: /never
+  when: primacy_has_root_certificate != ('/etc/primacy/operator/roots.pem' in primacy_found.stdout_lines) and primacy_is_node
+
 - name: Copy the trusted authorities
   ansible.builtin.copy:
     src: "{{ primacy_certificates }}/roots.pem"
@@ -63,7 +84,7 @@
 - name: Copy the certificates of this host
   ansible.builtin.copy:
     src: "{{ primacy_certificates }}/{{ item.file }}"
-    dest: "/etc/primacy/tls/{{ item.file }}"
+    dest: "/etc/primacy/{{ item.directory | default('tls') }}/{{ item.file | basename }}"
     owner: "{{ item.owner }}"
     mode: "0400"
   loop: "{{ primacy_own_certificates | selectattr('owner', 'defined') }}"
@@ -81,3 +102,23 @@
     mode: "0400"
   when: primacy_certificates_exist and primacy_is_node
   diff: false
+
+- name: Write the client file on your machine
+  when: inventory_hostname == ansible_play_hosts_all[0] and wanted != primacy_usual_client
+  vars:
+    wanted: "{{ (primacy_usual_client if primacy_client_file == primacy_usual_client_file else {})
+      | combine({'managers': primacy_manager_addresses, 'certificates': primacy_certificates | realpath}) }}"
+  delegate_to: localhost
+  become: false
+  block:
+    - name: Make the directory of the client file
+      ansible.builtin.file:
+        path: "{{ primacy_client_file | realpath | dirname }}"
+        state: directory
+        mode: u+rwx
+
+    - name: Write the client file
+      ansible.builtin.copy:
+        content: "{{ wanted | default({}) | to_nice_yaml }}"
+        dest: "{{ primacy_client_file | realpath }}"
+        mode: "0644"

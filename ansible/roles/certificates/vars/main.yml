@@ -2,6 +2,8 @@
 # The certificates of this host, and your own one, which the first host of the play takes care of.
 primacy_own_certificates: "{{ (primacy_is_manager | ternary([primacy_manager_certificate], []))
   + (primacy_is_node | ternary([primacy_agent_certificate], []))
+  + (primacy_has_root_certificate | ternary([primacy_root_certificate], []))
+  + (primacy_poolers | ternary([primacy_pooler_certificate], []))
   + ((inventory_hostname == ansible_play_hosts_all[0]) | ternary([primacy_operator_certificate], [])) }}"
 primacy_manager_certificate:
   holder: "manager {{ primacy_name }}"
@@ -11,6 +13,20 @@ primacy_agent_certificate:
   holder: "agent {{ primacy_cluster | default('') }}/{{ primacy_name }}"
   file: "agent-{{ primacy_cluster | default('') }}.{{ primacy_name }}.pem"
   owner: postgres
+  # PostgreSQL shows it also to the clients that come through HAProxy or the virtual IP address.
+  names: "{{ [primacy_address, primacy_virtual_ip] | select + primacy_haproxy_addresses + primacy_certificate_names
+    + ['address', 'replication_address'] | select('in', primacy_postgres) | map('extract', primacy_postgres) | map('regex_replace', '[][]|:[0-9]+$', '') }}"
+primacy_pooler_certificate:
+  holder: "client pooler-{{ primacy_name }} --server"
+  file: "client-pooler-{{ primacy_name }}.pem"
+  owner: postgres
+  names: "{{ [primacy_address, primacy_virtual_ip] | select + primacy_certificate_names }}"
+primacy_has_root_certificate: "{{ primacy_is_node and primacy_root_is_operator | bool }}"
+primacy_root_certificate:
+  holder: "operator root-{{ primacy_name }}"
+  file: "nodes/operator-root-{{ primacy_name }}.pem"
+  directory: operator
+  owner: root
 primacy_operator_certificate:
   holder: "operator {{ primacy_operator }}"
   file: "operator-{{ primacy_operator }}.pem"

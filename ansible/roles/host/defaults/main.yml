@@ -12,3 +12,8 @@ primacy_command: primacy
 primacy_patience: 600
 primacy_plain_health: false
 primacy_virtual_ip: ""
+primacy_listen: ["*"]
+primacy_postgres_tls: {}
+primacy_log: {}
+primacy_raft: {}
+primacy_on_role_change: {}

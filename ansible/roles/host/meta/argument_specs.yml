@@ -27,11 +27,11 @@ argument_specs:
         type: path
         default: /var/lib/postgresql/CLUSTER
       primacy_parameters:
-        description: Parameters of PostgreSQL, for example shared_buffers.
+        description: Parameters of PostgreSQL for this host. They override those of primacy_configuration.
         type: dict
         default: {}
       primacy_hba:
-        description: Lines of pg_hba.conf for your clients. Without any, Primacy accepts clients of the same subnets with a password.
+        description: Lines of pg_hba.conf for this host. Those for all nodes belong in primacy_configuration.
         type: list
         elements: str
         default: []
@@ -56,7 +56,9 @@ argument_specs:
         type: int
         default: 600
       primacy_plain_health:
-        description: Whether port 8008 answers the health checks of load balancers without TLS. The metrics are then on port 8009.
+        description: >-
+          Whether port 8008 answers the health checks of load balancers without TLS. The metrics are then on port 8009.
+          The hosts of primacy_haproxy do not need it. If you change it, they reach no node until the playbook has ended.
         type: bool
         default: false
       primacy_virtual_ip:
@@ -65,3 +67,27 @@ argument_specs:
           `systemctl disable --now primacy-virtual-ip@ADDRESS` on each node.
         type: str
         default: ""
+      primacy_listen:
+        description: The addresses on which PostgreSQL listens, without the port. With all, a virtual IP address can be added without a restart.
+        type: list
+        elements: str
+        default: ["*"]
+      primacy_postgres_tls:
+        description: >-
+          Your own certificate for PostgreSQL, as cert_file, key_file and ca_file. You put these files on the nodes, and ca_file also on the
+          hosts of PgBouncer. On a running cluster, first run the playbook with ca_file alone.
+          See `agent.postgres.tls` in docs/reference/configuration.md.
+        type: dict
+        default: {}
+      primacy_log:
+        description: The level and the format of the log, as `log` in docs/reference/configuration.md.
+        type: dict
+        default: {}
+      primacy_raft:
+        description: The time limits of the managers, as `manager.raft` in docs/reference/configuration.md.
+        type: dict
+        default: {}
+      primacy_on_role_change:
+        description: The command that the agent runs after a change of role, and its timeout, as `agent.on_role_change`.
+        type: dict
+        default: {}

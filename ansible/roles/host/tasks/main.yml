@@ -5,7 +5,12 @@
     cmd: >-
       getent ahosts {{ primacy_address | quote }};
       ls /etc/primacy/tls/roots.pem /usr/bin/primacy /usr/bin/arping /etc/postgresql-common/createcluster.d/primacy.conf
-      /usr/lib/postgresql/{{ primacy_postgresql_version }}/bin/postgres; true
+      /usr/lib/postgresql/{{ primacy_postgresql_version }}/bin/postgres /usr/lib/postgresql/*/bin/psql /usr/bin/pg_lsclusters
+      /usr/sbin/pgbouncer /usr/sbin/haproxy /etc/primacy/operator/roots.pem;
+      for program in {{ primacy_poolers | join(' ') }}; do
+      grep -qs 'Written by Ansible for Primacy' /etc/$program/$program.ini /etc/$program/$program.cfg ||
+      dpkg --verify $program | sed -nE 's#^..5.* (/etc/.*(pgbouncer.ini|userlist.txt|haproxy.cfg))$#edited \1#p';
+      done; true
   register: primacy_found
   changed_when: false
   check_mode: false
@@ -17,10 +22,16 @@
   loop:
     - wrong: "{{ groups['primacy_managers'] | length is even }}"
       message: The group primacy_managers needs an odd number of hosts. Add or remove one.
-    - wrong: "{{ primacy_found.stdout is match('127[.]') }}"
+    - wrong: "{{ (primacy_is_manager or primacy_is_node) and primacy_found.stdout is match('127[.]') }}"
       message: "{{ primacy_address }} is a loopback address on its own host. Write its real address into /etc/hosts there."
     - wrong: "{{ 'roots.pem' in primacy_found.stdout and (primacy_certificates ~ '/roots.pem') is not ansible.builtin.exists }}"
       message: This host has certificates, and new ones would lock the others out. Restore {{ primacy_certificates }}.
+    - wrong: "{{ 'edited ' in primacy_found.stdout }}"
+      message: >-
+        The playbook would overwrite your own {{ primacy_found.stdout | regex_findall('edited (.*)') | join(' and ') }}.
+        Move that away, or take this host out of the pooler's group.
+    - wrong: "{{ primacy_virtual_ip_units | length > 0 and not primacy_listen | intersect(['*', '0.0.0.0', primacy_virtual_ip]) }}"
+      message: PostgreSQL would not listen on the virtual IP address. Remove primacy_listen.
   loop_control:
     label: check
 
@@ -50,6 +61,17 @@
     update_cache: true
   when: primacy_virtual_ip_units | length > 0 and 'arping' not in primacy_found.stdout
 
+# The adapters run as the user postgres, which postgresql-common creates.
+- name: Install the poolers
+  ansible.builtin.apt:
+    name: "{{ missing }}"
+    update_cache: true
+  vars:
+    missing: "{{ primacy_poolers | reject('in', primacy_found.stdout_lines | map('basename'))
+      + ([] if primacy_is_node or ('bin/psql' in primacy_found.stdout and 'pg_lsclusters' in primacy_found.stdout)
+      else ['postgresql-common', 'postgresql-client']) }}"
+  when: primacy_poolers | length > 0 and missing | length > 0
+
 - name: Copy the package
   ansible.builtin.copy:
     src: "{{ primacy_package }}"
@@ -69,4 +91,5 @@
     dest: /etc/primacy/primacy.yaml
     mode: "0644"
     validate: /usr/bin/primacy check-config --config %s
-  register: primacy_configuration
+  register: primacy_host_file
+  when: primacy_is_manager or primacy_is_node

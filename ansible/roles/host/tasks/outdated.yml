@@ -9,10 +9,15 @@
 - name: Look for a package that is not installed, and for processes that are older than their files
   ansible.builtin.shell:
     cmd: |
+      uname -n # adapters report under this name
       if [ /var/cache/primacy.deb -nt /var/lib/dpkg/info/primacy.list ]; then echo package; fi
       for unit in $(systemctl list-units --plain --no-legend --state=active primacy-manager.service primacy-agent.service | cut -d ' ' -f 1); do
         started=$(systemctl show --timestamp=us --property=ExecMainStartTimestamp --value "$unit")
         find /etc/primacy/primacy.yaml /usr/share/primacy/lib/primacy-cli.jar -newermt "$started"
+      done
+      for unit in {{ primacy_poolers | map('regex_replace', '^', 'primacy-pooler@') | join(' ') }}; do
+        systemctl is-active --quiet "$unit" || continue
+        find /usr/share/primacy/lib/primacy-cli.jar -newermt "$(systemctl show --timestamp=us --property=ExecMainStartTimestamp --value "$unit")"
       done
   register: primacy_newer
   changed_when: false
@@ -20,8 +25,8 @@
 
 - name: Remember which hosts need a restart
   ansible.builtin.group_by:
-    key: "{{ (primacy_has_new_package or primacy_newer.stdout != ''
-      or (ansible_check_mode and primacy_configuration.changed | default(false))) | ternary('primacy_outdated', 'primacy_current') }}"
+    key: "{{ (primacy_has_new_package or primacy_newer.stdout_lines | length > 1
+      or (ansible_check_mode and primacy_host_file.changed | default(false))) | ternary('primacy_outdated', 'primacy_current') }}"
   changed_when: false
 
 - name: Ask the managers for the primary of each cluster
@@ -37,10 +42,12 @@
   become: false
   when: groups['primacy_outdated'] | default([]) | length > 0
 
+- name: Restart nothing during a pause
+  ansible.builtin.import_tasks: unpaused.yml
+  when: "'primacy_outdated' in group_names"
+
 - name: Remember which hosts run a primary
   ansible.builtin.group_by:
-    key: "{{ (primacy_is_node and primaries == [primacy_name]) | ternary('primacy_primary', 'primacy_standby') }}"
+    key: "{{ 'primacy_primary' if primacy_is_node and primacy_status_of_cluster.primary | default('') == primacy_name
+      else 'primacy_standby' if primacy_is_node or primacy_is_manager else 'primacy_only_adapters' }}"
   changed_when: false
-  vars:
-    primaries: "{{ (primacy_status.stdout | default('{}', true) | from_json).clusters | default([])
-      | selectattr('name', 'eq', primacy_cluster | default('')) | map(attribute='primary') }}"

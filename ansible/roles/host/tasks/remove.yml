@@ -1,18 +1,14 @@
 ---
 - name: Ask the managers for the primary
-  ansible.builtin.command:
-    cmd: "{{ primacy_command }} status --output json {{ primacy_cluster }}"
-  environment: "{{ primacy_environment }}"
-  register: primacy_status
-  # Without a leader, a manager may answer with an old state.
-  failed_when: primacy_status.rc != 0 or 'MANAGER_ROLE_LEADER' not in primacy_status.stdout
-  until: primacy_status is not failed
-  retries: 15
-  delay: 2
-  changed_when: false
-  check_mode: false
-  delegate_to: localhost
-  become: false
+  ansible.builtin.import_tasks: status.yml
+  vars:
+    primacy_awaited: the primary
+    primacy_conditions: [--cluster, "{{ primacy_cluster }}"]
+
+- name: Remove nothing during a pause
+  ansible.builtin.import_tasks: unpaused.yml
+  vars:
+    primacy_leaving: "{{ primacy_name }}"
 
 - name: Make sure that commits work without this node
   ansible.builtin.assert:
@@ -51,15 +47,21 @@
       stop --pgdata {{ primacy_data_dir | quote }} --mode fast
     removes: "{{ primacy_data_dir }}/postmaster.pid"
 
+- name: Remove root's certificate
+  ansible.builtin.file:
+    path: /etc/primacy/operator
+    state: absent
+
 - name: Let the managers forget the node, as soon as no commit waits for it
-  ansible.builtin.command:
-    cmd: "{{ primacy_command }} remove-node {{ primacy_cluster }} {{ primacy_name }}"
+  ansible.builtin.shell:
+    cmd: |
+      end=$(($(date +%s) + {{ primacy_patience | int }}))
+      until said=$({{ primacy_command }} remove-node {{ primacy_cluster }} {{ primacy_name }} 2>&1); do
+        [ "$(date +%s)" -lt $end ] || { echo "$said" >&2; exit 1; }
+        sleep 2
+      done
     creates: /never
   environment: "{{ primacy_environment }}"
-  register: primacy_removed
-  until: primacy_removed is not failed
-  retries: "{{ (primacy_patience / 2) | int }}"
-  delay: 2
   delegate_to: localhost
   become: false
   when: primacy_name in primacy_status_of_cluster.nodes | map(attribute='name')

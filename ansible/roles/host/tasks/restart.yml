@@ -13,7 +13,9 @@
   ansible.builtin.command:
     cmd: systemctl restart {{ primacy_is_manager | ternary('primacy-manager', '') }} {{ primacy_is_node | ternary('primacy-agent', '') }}
     creates: /never
-  when: primacy_found is not defined or primacy_is_installed
+  when:
+    - primacy_is_manager or primacy_is_node
+    - primacy_found is not defined or primacy_is_installed
 
 - name: Restart the holder of the virtual IP address
   ansible.builtin.systemd:
@@ -21,6 +23,17 @@
     state: restarted
   loop: "{{ primacy_virtual_ip_units }}"
   when: primacy_found is not defined or primacy_is_installed
+
+- name: Restart the adapters that run, which no client notices # noqa: command-instead-of-module
+  ansible.builtin.command:
+    cmd: systemctl try-restart --show-transaction primacy-pooler@*
+    creates: /never
+  register: primacy_adapters
+  when: primacy_poolers | length > 0
+
+- name: Wait for them
+  ansible.builtin.import_tasks: adapters.yml
+  when: primacy_poolers | reject('in', primacy_adapters.stderr | default('')) | length == 0
 
 - name: Make sure that there is no problem after the restart
   ansible.builtin.import_tasks: healthy.yml

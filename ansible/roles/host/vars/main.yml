@@ -1,18 +1,48 @@
 ---
 # For the commands on your own machine.
 primacy_environment:
+  PRIMACY_CLIENT_FILE: none
   PRIMACY_CERTIFICATES: "{{ primacy_certificates }}"
-  PRIMACY_MANAGERS: "{{ primacy_manager_addresses | map('regex_replace', '$', ':7400') | join(',') }}"
-primacy_manager_addresses: >-
-  {%- set addresses = [] -%}
-  {%- for host in groups['primacy_managers'] -%}
-  {%- set _ = addresses.append(hostvars[host]['primacy_address'] | default(host)) -%}
+  PRIMACY_MANAGERS: "{{ primacy_manager_addresses | join(',') }}"
+primacy_usual_client_file: "{{ lookup('ansible.builtin.env', 'PRIMACY_CLIENT_FILE') | regex_replace('^none$', '')
+  or (lookup('ansible.builtin.env', 'XDG_CONFIG_HOME') or '~/.config' | expanduser) ~ '/primacy/client.yaml' }}"
+primacy_usual_client: "{{ (lookup('ansible.builtin.file', primacy_usual_client_file | realpath) | from_yaml or {})
+  if primacy_usual_client_file is ansible.builtin.exists else {} }}"
+# The file of other managers stays as it is.
+primacy_client_file: "{{ primacy_usual_client_file if not primacy_usual_client
+  or (primacy_usual_client.managers | default([]) | intersect(primacy_manager_addresses)
+  and primacy_usual_client.certificates | default('') | expanduser | realpath == primacy_certificates | realpath)
+  else primacy_certificates | realpath ~ '/client.yaml' }}"
+
+# About the other hosts. `hostvars` lacks the defaults of roles.
+primacy_hosts: "{{ (groups['primacy_nodes'] + groups['primacy_pgbouncer'] | default([]) + groups['primacy_haproxy'] | default([])) | unique }}"
+primacy_addresses: >-
+  {%- set addresses = {} -%}
+  {%- for host in primacy_hosts | union(groups['primacy_managers']) -%}
+  {%- set _ = addresses.update({host: hostvars[host]['primacy_address'] | default(host)}) -%}
   {%- endfor -%}
   {{ addresses }}
+primacy_manager_addresses: "{{ groups['primacy_managers'] | map('extract', primacy_addresses) | map('regex_replace', '$', ':7400') }}"
+primacy_cluster_hosts: "{{ primacy_hosts | zip(primacy_hosts | map('extract', hostvars, 'primacy_cluster'))
+  | selectattr('1', 'eq', primacy_cluster | default('')) | map('first') }}"
+primacy_cluster_nodes: "{{ primacy_cluster_hosts | select('in', groups['primacy_nodes']) }}"
+primacy_nodes_by_name: >-
+  {%- set nodes = {} -%}
+  {%- for host in primacy_cluster_nodes -%}
+  {%- set _ = nodes.update({hostvars[host]['primacy_name'] | default(hostvars[host]['inventory_hostname_short']): host}) -%}
+  {%- endfor -%}
+  {{ nodes }}
+primacy_haproxy_addresses: "{{ primacy_cluster_hosts | select('in', groups['primacy_haproxy'] | default([])) | map('extract', primacy_addresses) }}"
+# This host does what is needed once for its cluster. It is a node, if the play has one.
+primacy_first_host: "{{ primacy_cluster_hosts | select('in', ansible_play_hosts_all) | first | default('') }}"
+
+# About this host.
 primacy_is_manager: "{{ inventory_hostname in groups['primacy_managers'] }}"
 primacy_is_node: "{{ inventory_hostname in groups['primacy_nodes'] }}"
-primacy_has_new_package: "{{ primacy_copied.changed or 'package' in primacy_newer.stdout_lines }}"
-primacy_status_of_cluster: "{{ (primacy_status.stdout | from_json).clusters[0] }}"
+primacy_poolers: "{{ ['primacy_pgbouncer', 'primacy_haproxy'] | select('in', group_names) | map('replace', 'primacy_', '') }}"
+primacy_has_new_package: "{{ primacy_copied.changed or 'package' in primacy_newer.stdout_lines[1:] }}"
+primacy_status_of_cluster: "{{ (primacy_status.stdout | default('{}', true) | from_json).clusters | default([])
+  | selectattr('name', 'eq', primacy_cluster | default('')) | first | default({}) }}"
 # False only with --check before the package is on the host.
 primacy_is_installed: "{{ not ansible_check_mode or '/usr/bin/primacy' in primacy_found.stdout }}"
 primacy_virtual_ip_units: "{{ ['primacy-virtual-ip@' ~ primacy_virtual_ip] if primacy_is_node and primacy_virtual_ip else [] }}"

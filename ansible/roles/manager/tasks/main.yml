@@ -4,22 +4,20 @@
     name: primacy-manager
     enabled: true
     state: started
-  when: primacy_is_installed
+  when: primacy_is_manager and primacy_is_installed
 
-- name: Ask the leader which managers take part
-  ansible.builtin.command:
-    cmd: "{{ primacy_command }} status --output json"
-  environment: "{{ primacy_environment }}"
-  register: primacy_group
-  until: primacy_group is not failed
-  retries: "{{ (primacy_patience / 2) | int }}"
-  delay: 2
-  changed_when: false
-  failed_when: not ansible_check_mode and (primacy_group.rc != 0 or 'MANAGER_ROLE_LEADER' not in primacy_group.stdout)
-  check_mode: false
-  delegate_to: localhost
-  become: false
-  when: inventory_hostname == primacy_first_manager
+- name: Ask the leader which managers and clusters exist
+  ansible.builtin.import_role:
+    name: primacy.postgresql.host
+    tasks_from: status
+  vars:
+    primacy_awaited: the managers
+  run_once: true
+
+- name: Go no further during a pause
+  ansible.builtin.import_role:
+    name: primacy.postgresql.host
+    tasks_from: unpaused
 
 - name: Add the manager to the group
   ansible.builtin.command:
@@ -29,4 +27,4 @@
   throttle: 1
   delegate_to: localhost
   become: false
-  when: primacy_members | length > 0 and primacy_name not in primacy_members
+  when: primacy_is_manager and primacy_members | length > 0 and primacy_name not in primacy_members

@@ -50,6 +50,12 @@ public final class CheckCommand implements Callable<Integer> {
   private boolean quiet;
 
   @Option(
+      names = "--poolers",
+      paramLabel = "N",
+      description = "It is a problem if fewer adapters of PgBouncer or HAProxy are connected.")
+  private int poolers;
+
+  @Option(
       names = "--allow-pending-restart",
       description = "A setting that waits for a restart of PostgreSQL is no problem.")
   private boolean allowsPendingRestart;
@@ -118,7 +124,7 @@ public final class CheckCommand implements Callable<Integer> {
     // A new client each time, because gRPC waits ever longer before it connects again.
     try (ManagerClient managers = remote.connect()) {
       StatusResponse status = managers.leader(operator -> operator.status(request));
-      return CheckText.of(allowsPendingRestart ? withoutPendingRestarts(status) : status);
+      return CheckText.of(allowsPendingRestart ? withoutPendingRestarts(status) : status, poolers);
     }
   }
 

@@ -31,6 +31,19 @@ public final class CheckText {
     return text;
   }
 
+  /** The same, and each cluster must have at least so many poolers with a connected adapter. */
+  public static CheckText of(StatusResponse status, int poolers) {
+    CheckText text = of(status);
+    for (ClusterStatus cluster : status.getClustersList()) {
+      if (cluster.getPoolersCount() < poolers) {
+        text.problems.add(
+            "%s: %d of %d adapters are connected, so a pooler may not follow the primary; on its host, see: journalctl -u 'primacy-pooler@*'"
+                .formatted(cluster.getName(), cluster.getPoolersCount(), poolers));
+      }
+    }
+    return text;
+  }
+
   public List<String> problems() {
     return List.copyOf(problems);
   }

@@ -37,7 +37,7 @@ final class DebianHosts implements AutoCloseable {
   /** If this directory exists, the hosts see it too. */
   static final Path NEWEST_POSTGRESQL = Path.of("/opt/newest-postgresql");
 
-  private static final String IMAGE = "primacy-host:4";
+  private static final String IMAGE = "primacy-host:5";
   private static final String SUBNET = "10.91.0.";
   private static final String NETWORK = "primacy-acceptance";
   // An aborted test leaves its containers and its network behind.

@@ -1,6 +1,7 @@
 package dev.primacy.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.AcknowledgedWriter;
@@ -27,6 +28,8 @@ class AnsibleIT extends OnFreshHosts {
   private static final String VIRTUAL_IP = DebianHosts.address("pg90");
   // For runs that change nothing. The hosts are alike, and share the cores of this machine.
   private static final String ONE_HOST = " --limit pg1";
+  private static final String VERIFYING_CLIENT =
+      "PGUSER=app PGDATABASE=shop PGSSLMODE=verify-full PGSSLROOTCERT=/etc/primacy/tls/roots.pem";
   private static final String NOTHING_CHANGED = "(?s).*PLAY RECAP(?!.*changed=[1-9]).*";
 
   @Test
@@ -35,28 +38,58 @@ class AnsibleIT extends OnFreshHosts {
     Files.createSymbolicLink(directory.resolve("ansible"), Path.of("../../ansible").toRealPath());
     Iterator<String> blocks = commands(Path.of("../../docs/guides/ansible.md")).listIterator(1);
     String install = blocks.next();
-    Files.writeString(
-        Files.createDirectory(directory.resolve("group_vars")).resolve("primacy_nodes.yml"),
-        "primacy_plain_health: true\nprimacy_virtual_ip: " + VIRTUAL_IP);
+    // HAProxy checks pg1 without TLS, and the others with it.
+    String _ =
+        shell(
+            """
+            mkdir group_vars host_vars
+            echo 'primacy_plain_health: true' >host_vars/pg1.yml
+            cat >group_vars/primacy_nodes.yml <<END
+            primacy_virtual_ip: %s
+            primacy_log: {level: info}
+            primacy_on_role_change: {command: "echo >>/tmp/role-changed"}
+            primacy_raft: {election_timeout: 1s}
+            END
+            """
+                .formatted(VIRTUAL_IP));
     String version = useNewestPostgresql();
     assertThat(shell(install.strip() + " --check --diff" + ONE_HOST))
         .as("a dry run on fresh hosts")
         .contains("+  cluster: orders");
     String _ = shell("test ! -e primacy-tls && ssh pg1 test ! -e /etc/primacy");
-    System.out.println(shell(install));
+    String installed = shell(install.strip() + " --diff -v");
+    String password = Files.readString(directory.resolve("app.password")).strip();
+    assertThat(installed)
+        .contains("psql 'host=pg1,pg2 port=6432 dbname=shop user=app'")
+        .doesNotContain("Unable to find", "RETRYING", password, "SCRAM-SHA-256$");
+    String _ = shell("primacy check --poolers 3");
     assertThat(shell(blocks.next())).contains("certificates: the first one expires in 364 days");
     assertThat(shell("ssh pg1 cat /var/lib/postgresql/orders/PG_VERSION")).startsWith(version);
     String primary = awaitSteady();
+    assertThat(withoutCertificate("pg1", "/primary")).isEqualTo(primary.equals("pg1") ? 200 : 503);
+    assertThat(withoutCertificate("pg1", "/metrics")).isNotEqualTo(200);
     for (String host : DebianHosts.NAMES) {
-      assertThat(withoutCertificate(host, "/primary")).isEqualTo(host.equals(primary) ? 200 : 503);
-      assertThat(withoutCertificate(host, "/metrics")).isNotEqualTo(200);
+      assertThat(
+              shell(
+                  "ssh %s 'journalctl; cat /var/lib/primacy/agent/postgresql.log'".formatted(host)))
+          .doesNotContain(password, "SCRAM-SHA-256$");
       assertThat(
               shell(
                   "ssh %s systemctl is-enabled primacy-manager primacy-agent primacy-virtual-ip@%s"
                       .formatted(host, VIRTUAL_IP)))
           .isEqualTo("enabled\n".repeat(3));
     }
-    ConnectionString database = createDatabase(primary);
+    assertThat(shell("ssh pg2 primacy status")).contains("pg3:5432");
+    assertThat(shell("ssh pg2 sudo -iu postgres primacy status")).contains("pg3:5432");
+    String _ =
+        shell("echo \"*:*:*:app:$(cat app.password)\" | ssh pg1 'umask 077 && cat >.pgpass'");
+    primary = switchOverUnderPgbench(primary);
+    assertThat(query(primary, "select ssl from pg_stat_replication join pg_stat_ssl using (pid)"))
+        .as("the standbys stream with TLS")
+        .isEqualTo("t\nt");
+    String _ = shell("ssh %s test -e /tmp/role-changed".formatted(primary));
+    assertPoolersLeadTo(primary);
+    ConnectionString database = onAllNodes("shop", password);
     ConnectionString byVirtualIp =
         new ConnectionString(
             List.of(new Address(VIRTUAL_IP, 5432)),
@@ -65,15 +98,19 @@ class AnsibleIT extends OnFreshHosts {
             database.password());
     try (AcknowledgedWriter writer = startPatientWriter(byVirtualIp)) {
       String dryRun = blocks.next().strip() + ONE_HOST;
-      assertThat(shell(dryRun)).as("a dry run after the installation").matches(NOTHING_CHANGED);
+      keepsWhatAnOperatorHasSet(dryRun);
       String mistake = "-e '{primacy_parameters: {work_mm: 8MB}}'";
       assertThat(shell("! " + dryRun.replace("--check --diff", mistake)))
           .contains("did you mean work_mem?");
       String _ = shell("ssh pg1 '! grep work_mm /etc/primacy/primacy.yaml'");
 
       String postmaster = postmaster(primary);
+      String adapter = "ssh pg3 systemctl show --property MainPID primacy-pooler@haproxy";
+      String oldAdapter = shell(adapter);
       changePackage();
       System.out.println(shell(blocks.next()));
+      assertThat(shell(adapter)).as("an upgrade restarts the adapters").isNotEqualTo(oldAdapter);
+      String _ = shell("primacy check --poolers 3");
       assertThat(postmaster(primary)).as("an upgrade restarts no PostgreSQL").isEqualTo(postmaster);
       assertThat(awaitSteady()).as("an upgrade moves no primary").isEqualTo(primary);
       assertThat(writer.gaps()).as("an upgrade stops no writes").isEmpty();
@@ -85,35 +122,97 @@ class AnsibleIT extends OnFreshHosts {
               "ssh %s kill -KILL %s"
                   .formatted(primary, postmaster(primary).lines().findFirst().orElseThrow()));
       assertThat(writer.awaitGap(0, TIMEOUT)).as("a failover").isPresent();
-      awaitSteady();
+      assertPoolersLeadTo(awaitSteady());
 
       System.out.println(shell(blocks.next()));
-      String _ = shell("ssh root@pg3 '! pgrep postgres'");
-      assertThat(shell("primacy status")).doesNotContain("pg3");
+      String _ = shell("ssh root@pg3 '! pgrep postgres && test ! -e /etc/primacy/operator'");
+      assertThat(shell("primacy status")).doesNotContain("pg3:5432", "pg3:7400");
       String add = blocks.next();
-      // The same run also has to renew a certificate of pg1, and to change a setting of pg2.
+      // The same run also has to renew a certificate of pg1, to change a setting of pg2 and one of
+      // the cluster, to add a database, and to spare the client file of other managers.
       String _ =
           shell(
               """
               primacy cert issue agent orders/pg1 --host pg1 --days 50
               scp primacy-tls/agent-orders.pg1.pem pg1:/etc/primacy/tls/
-              mkdir host_vars
+              primacy config unset parameters.work_mem
+              sed -i 's/shared_buffers: 256MB/&\\n        temp_buffers: 9MB/; s/owner: app/&\\n      - name: stock/' hosts.yml
+              echo 'managers: [other:7400]' >other.yaml
               echo 'primacy_parameters: {shared_buffers: 256MB, work_mem: 7MB}' >host_vars/pg2.yml
               """);
-      System.out.println(shell(add));
-      awaitSteady();
+      assertThat(shell("PRIMACY_CLIENT_FILE=$PWD/other.yaml " + add))
+          .contains("create database", "export PRIMACY_CLIENT_FILE=");
+      assertThat(directory.resolve("other.yaml")).hasContent("managers: [other:7400]");
+      assertThat(query(awaitSteady(), "show temp_buffers")).isEqualTo("9MB");
       String _ =
           shell(
               "ssh pg1 cat /etc/primacy/tls/agent-orders.pg1.pem | openssl x509 -noout -checkend "
                   + Duration.ofDays(300).toSeconds());
-      assertThat(shell("ssh pg2 \"sudo -u postgres psql -h /run/postgresql -c 'show work_mem'\""))
-          .contains("7MB");
+      assertThat(query("pg2", "show work_mem")).isEqualTo("7MB");
       assertThat(shell("primacy status")).contains("pg3:5432", "pg3:7400");
       assertThat(shell(add)).as("a second run").matches(NOTHING_CHANGED);
       assertThat(shell(blocks.next())).contains("primacy_parameters");
       System.out.println("pauses: " + writer.gaps());
       assertNothingLost(writer);
     }
+  }
+
+  /** Returns the new primary. pgbench fails at its first error, and runs until its alarm. */
+  private static String switchOverUnderPgbench(String primary)
+      throws IOException, InterruptedException {
+    String said =
+        shell(
+            """
+            ssh pg1 bash -e <<'END'
+            export %s PGHOST=pg2 PGPORT=6432
+            pgbench --initialize --quiet
+            pgbench --client 4 --rate 40 --time 600 --no-vacuum &
+            rows() { psql -Atc 'select count(*) from pgbench_history'; }
+            await_rows() { while [ "$(rows)" -lt $1 ]; do kill -0 $!; sleep 0.2; done; }
+            await_rows 40
+            primacy switchover --yes </dev/null
+            await_rows $(($(rows) + 40))
+            kill -ALRM $!
+            wait $!
+            echo "rows: $(rows)"
+            END
+            """
+                .formatted(VERIFYING_CLIENT));
+    System.out.println(said);
+    assertThat(said)
+        .contains("number of failed transactions: 0 ")
+        .containsPattern("(?s)actually processed: (\\d+)\n.*rows: \\1\n");
+    String next = awaitSteady();
+    assertThat(next).isNotEqualTo(primary);
+    return next;
+  }
+
+  private static void assertPoolersLeadTo(String primary) throws IOException, InterruptedException {
+    String ask =
+        "ssh pg1 \"%s psql -Atc 'select inet_server_addr(), ssl from pg_stat_ssl where pid = pg_backend_pid()'\" "
+            .formatted(VERIFYING_CLIENT);
+    String answer = DebianHosts.address(primary) + "|t\n";
+    assertThat(shell(ask + "-h pg1 -p 6432")).as("PgBouncer").isEqualTo(answer);
+    assertThat(shell(ask + "-h pg3 -p 5000")).as("HAProxy").isEqualTo(answer);
+    // This port follows the health checks alone.
+    await()
+        .atMost(TIMEOUT)
+        .pollInterval(Duration.ofSeconds(1))
+        .untilAsserted(() -> assertThat(shell(ask + "-h pg3 -p 5001")).isNotEqualTo(answer));
+  }
+
+  private static void keepsWhatAnOperatorHasSet(String dryRun)
+      throws IOException, InterruptedException {
+    String _ = shell("primacy config set parameters.work_mem=5MB");
+    assertThat(shell(dryRun)).contains("- parameters.work_mem: 5MB").matches(NOTHING_CHANGED);
+    assertThat(shell("! " + dryRun + " -e '{primacy_configuration: {failover: {delay: 3s}}}'"))
+        .contains("was changed both in the inventory and outside it");
+  }
+
+  private static String query(String host, String sql) throws IOException, InterruptedException {
+    return shell(
+            "echo '%s' | ssh %s sudo -iu postgres psql -At -h /run/postgresql".formatted(sql, host))
+        .strip();
   }
 
   /** Returns the status that a load balancer gets from an agent. */

@@ -191,23 +191,25 @@ class InstallationIT extends OnFreshHosts {
             .map(step -> step.group(1).stripIndent())
             .toList();
     Files.writeString(directory.resolve("databases.sh"), steps.get(0));
-    Files.writeString(directory.resolve("pgbouncer.ini"), steps.get(1));
+    Files.writeString(directory.resolve("pgbouncer.ini"), steps.get(1) + steps.get(6));
+    Files.writeString(directory.resolve("roles.sh"), steps.get(5));
     Files.writeString(directory.resolve("adapter.sh"), steps.get(3));
     String _ = shell(steps.get(2).replace("HOST", "pg1"));
+    assertThat(shell("! primacy check --poolers 1")).contains("0 of 1 adapters are connected");
     String said =
         shell(
             """
-            ssh %s sudo -iu postgres createdb -O app shop
+            ssh %1$s sudo -iu postgres createdb -O app shop
             ssh pg1 sh -e <databases.sh
             ssh pg1 'cat >>/etc/pgbouncer/pgbouncer.ini' <pgbouncer.ini
-            echo '"app" "secret"' | ssh pg1 'cat >/etc/pgbouncer/userlist.txt && systemctl reload pgbouncer'
+            ssh %1$s sh -e <roles.sh | ssh pg1 'cat >/etc/pgbouncer/userlist.txt && systemctl reload pgbouncer'
             ssh pg1 sh -e <adapter.sh
-            ssh pg1 'timeout 120 sh -c "until journalctl -u primacy-pooler@orders | grep clients.continue; do sleep 1; done"'
+            %2$s
             { echo 'create table before ();'; primacy switchover --yes >&2; echo 'create table after ();'; } |
               ssh pg1 psql -v ON_ERROR_STOP=1 postgresql://app:secret@localhost:6432/shop
             ssh pg1 journalctl -u primacy-pooler@orders
             """
-                .formatted(primary));
+                .formatted(primary, steps.get(4)));
     System.out.println(said);
     String next = awaitSteady();
     assertThat(next).isNotEqualTo(primary);

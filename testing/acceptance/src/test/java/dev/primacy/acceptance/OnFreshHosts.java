@@ -72,8 +72,12 @@ abstract class OnFreshHosts {
             all.bin() + ":" + directory.resolve("packages/target/primacy"),
             (old, own) -> own + ":" + old);
     builder.environment().put("PRIMACY_JAVA_OPTS", "-Djdk.net.hosts.file=" + all.addresses());
-    builder.environment().put("PRIMACY_CERTIFICATES", directory.resolve("primacy-tls").toString());
-    builder.environment().put("PRIMACY_MANAGERS", "pg1:7400,pg2:7400,pg3:7400");
+    // Commands find the managers by the client file alone, and see no playground of another test.
+    builder.environment().remove("PRIMACY_CERTIFICATES");
+    builder.environment().remove("PRIMACY_MANAGERS");
+    builder.environment().remove("PRIMACY_CLIENT_FILE");
+    builder.environment().put("XDG_CONFIG_HOME", directory.resolve("config").toString());
+    builder.environment().put("PRIMACY_PLAYGROUNDS", directory.toString());
     // Commands start from their cache, as on an operator's machine.
     builder.environment().remove("PRIMACY_CACHE");
     builder.environment().put("XDG_CACHE_HOME", Path.of("target").toAbsolutePath().toString());
@@ -111,11 +115,16 @@ abstract class OnFreshHosts {
           -c "create database app owner app"'
         """
             .formatted(primary));
+    return onAllNodes("app", "secret");
+  }
+
+  /** Leads the role {@code app} to the primary. */
+  static ConnectionString onAllNodes(String database, String password) {
     List<Address> addresses =
         DebianHosts.NAMES.stream()
             .map(name -> new Address(DebianHosts.address(name), 5432))
             .toList();
-    return new ConnectionString(addresses, "app", "app", "secret");
+    return new ConnectionString(addresses, "app", database, password);
   }
 
   /** Writes from now on, as an application does. */

@@ -1,0 +1,3 @@
+---
+primacy_roles: []
+primacy_databases: []

@@ -1,0 +1,177 @@
+"""Creates roles and databases on the local primary, as a JSON request on standard input says.
+
+Standard error gets each change and mistake, but no password. Standard output gets the roles' SCRAM
+secrets, as lines of PgBouncer's auth_file. PostgreSQL itself never sees a password.
+"""
+
+import base64
+import hashlib
+import hmac
+import json
+import os
+import re
+import stringprep
+import subprocess
+import sys
+import unicodedata
+
+ATTRIBUTES = {
+    "login": "rolcanlogin",
+    "createdb": "rolcreatedb",
+    "createrole": "rolcreaterole",
+    "replication": "rolreplication",
+    "superuser": "rolsuper",
+}
+ROLE_KEYS = {"name": str, "password": str, "member_of": list, **dict.fromkeys(ATTRIBUTES, bool)}
+DATABASE_KEYS = {"name": str, "owner": str, "extensions": list}
+TYPES = {str: "a text in quotes, and not empty", list: "a list", bool: "true or false"}
+SECRET = re.compile(r"SCRAM-SHA-256[$](\d+):([\w+/=]+)[$][\w+/=]+:[\w+/=]+")
+# No secret may reach the server's log, and no owner of a database may steer this superuser's session.
+SETTINGS = """log_statement=none log_min_error_statement=panic log_min_duration_statement=-1 log_min_duration_sample=-1
+    log_transaction_sample_rate=0 pg_stat_statements.track_utility=off track_activities=off search_path=pg_catalog role=none
+    statement_timeout=0 default_transaction_read_only=off client_min_messages=error""".split()
+
+request = json.load(sys.stdin)
+
+
+def run(statement, database="postgres"):
+    environment = {
+        "PGHOST": request["socket"],
+        "PGDATABASE": database,
+        "PGCLIENTENCODING": "UTF8",
+        "PGTARGETSESSIONATTRS": "primary",
+        "PGOPTIONS": " ".join("-c " + setting for setting in SETTINGS),
+    }
+    command = [request["psql"], "-XAtq", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=terse"]
+    try:
+        answer = subprocess.run(
+            command, input=statement, env=environment, capture_output=True, encoding="utf-8", timeout=int(request["seconds"]), check=False
+        )
+    except subprocess.TimeoutExpired:
+        sys.exit("PostgreSQL did not answer in time. See `primacy status`, and run the playbook again.")
+    if answer.returncode:
+        sys.exit(answer.stderr + "Correct the inventory, unless the primary has just changed, and run the playbook again.")
+    return answer.stdout
+
+
+def rows(query, database="postgres"):
+    return json.loads(run(f"select coalesce(json_agg(r), '[]') from ({query}) r", database))
+
+
+def change(statement, database="postgres"):
+    print(SECRET.sub("...", statement) + ("" if database == "postgres" else f" (in {database})"), file=sys.stderr)
+    if not request["dry_run"]:
+        run("set search_path = public; " + statement, database)  # where extensions go
+
+
+def quoted(name):
+    return '"' + str(name).replace('"', '""') + '"'
+
+
+def prepared(password):
+    """Applies SASLprep (RFC 4013). As in PostgreSQL, a password that breaks its rules stays as it is."""
+    mapped = "".join(" " if stringprep.in_table_c12(c) else "" if stringprep.in_table_b1(c) else c for c in password)
+    tables = [getattr(stringprep, "in_table_" + name) for name in "a1 c21_c22 c3 c4 c5 c6 c7 c8 c9".split()]
+    if not mapped or any(prohibits(c) for prohibits in tables for c in mapped):
+        return password
+    right_to_left = [stringprep.in_table_d1(c) for c in mapped]
+    if any(right_to_left) and (any(map(stringprep.in_table_d2, mapped)) or not (right_to_left[0] and right_to_left[-1])):
+        return password
+    return unicodedata.normalize("NFKC", mapped)
+
+
+def scram(password, iterations, salt):
+    salted = hashlib.pbkdf2_hmac("sha256", prepared(password).encode(), salt, iterations)
+    stored_key = hashlib.sha256(hmac.digest(salted, b"Client Key", "sha256")).digest()
+    parts = [base64.b64encode(part).decode() for part in (salt, stored_key, hmac.digest(salted, b"Server Key", "sha256"))]
+    return "SCRAM-SHA-256$%d:%s$%s:%s" % (iterations, *parts)
+
+
+def secret_for(password, current):
+    if SECRET.fullmatch(password):
+        return password
+    parts = SECRET.fullmatch(current or "")
+    if parts and scram(password, int(parts[1]), base64.b64decode(parts[2])) == current:
+        return current
+    return scram(password, 4096, os.urandom(16))
+
+
+def refuse(mistake):
+    sys.exit(mistake + ". No role or database was changed.")
+
+
+def check_entries(kind, keys, reserved):
+    names = set()
+    for number, entry in enumerate(request[kind], 1):
+        where = f"Entry {number} of primacy_{kind}"
+        if not isinstance(entry, dict) or "name" not in entry:
+            refuse(f"{where} needs the key `name`")
+        for key, value in entry.items():
+            if key not in keys:
+                # A typing error can make a password part of the key.
+                refuse(f"{where} has an unknown key. The keys are " + ", ".join(keys))
+            if not isinstance(value, keys[key]) or value == "":
+                refuse(f"{where}: `{key}` must be {TYPES[keys[key]]}")
+        if len(entry["name"].encode()) > 63 or entry["name"] in names:
+            refuse(f"{where}: its name is used twice, or has more than 63 bytes")
+        if entry["name"] in reserved or (entry["name"] == "postgres" and set(entry) - {"name", "password", "extensions"}):
+            refuse(f"{where}: Primacy needs {entry['name']} as it is")
+        names.add(entry["name"])
+
+
+def check(existing_roles):
+    check_entries("roles", ROLE_KEYS, [request["replication_role"]])
+    check_entries("databases", DATABASE_KEYS, ["primacy"])
+    known = [*existing_roles, *(role["name"] for role in request["roles"])]
+    groups = [group for role in request["roles"] for group in role.get("member_of", [])]
+    for name in groups + [database["owner"] for database in request["databases"] if "owner" in database]:
+        if name not in known:
+            refuse(f"There is no role {name}. Add it to primacy_roles")
+
+
+def create_role(role, current):
+    wanted = role if current else {"login": True, **role}
+    options = [
+        key if wanted[key] else "no" + key for key, column in ATTRIBUTES.items() if key in wanted and wanted[key] != current.get(column)
+    ]
+    secret = secret_for(role["password"], current.get("rolpassword")) if "password" in role else current.get("rolpassword")
+    if secret != current.get("rolpassword"):
+        options.append(f"password '{secret}'")
+    if options:
+        change(f"{'alter' if current else 'create'} role {quoted(role['name'])} {' '.join(options)}")
+    if secret:
+        print(quoted(role["name"]), quoted(secret))
+
+
+def grant_roles():
+    granted = rows("select pg_get_userbyid(roleid) as role, pg_get_userbyid(member) as member from pg_auth_members")
+    for role in request["roles"]:
+        for group in role.get("member_of", []):
+            if {"role": group, "member": role["name"]} not in granted:
+                change(f"grant {quoted(group)} to {quoted(role['name'])}")
+
+
+def create_database(database, current_owner):
+    name = database["name"]
+    owner = database.get("owner", current_owner or "postgres")
+    if not current_owner:
+        change(f"create database {quoted(name)} owner {quoted(owner)}")
+    elif owner != current_owner:
+        change(f"alter database {quoted(name)} owner to {quoted(owner)}")
+    for extension in database.get("extensions", []):
+        if not current_owner or {"extname": extension} not in rows("select extname from pg_extension", name):
+            change(f"create extension if not exists {quoted(extension)} cascade", name)
+
+
+def main():
+    roles = {row["rolname"]: row for row in rows("select * from pg_authid")}
+    check(roles)
+    for role in request["roles"]:
+        create_role(role, roles.get(role["name"], {}))
+    grant_roles()
+    owners = {row["datname"]: row["owner"] for row in rows("select datname, pg_get_userbyid(datdba) as owner from pg_database")}
+    for database in request["databases"]:
+        create_database(database, owners.get(database["name"]))
+
+
+main()

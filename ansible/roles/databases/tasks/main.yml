@@ -1,0 +1,43 @@
+---
+- name: Find the primary
+  ansible.builtin.import_role:
+    name: primacy.postgresql.host
+    tasks_from: status
+  vars:
+    primacy_awaited: the primary
+    primacy_conditions: [--cluster, "{{ primacy_cluster }}"]
+
+# With --check, the cluster may not exist yet.
+- name: Remember its host
+  ansible.builtin.set_fact:
+    primacy_primary_host: "{{ primacy_nodes_by_name[primacy_status_of_cluster.primary] if primacy_status_of_cluster else primacy_cluster_nodes[0] }}"
+
+- name: Create the roles and databases
+  ansible.builtin.command:
+    argv: [runuser, --user, postgres, --, python3, -I, -c, "{{ lookup('ansible.builtin.file', 'create.py') }}"]
+    chdir: /
+    stdin: "{{ request | to_json(vault_to_text=true) }}"
+  vars:
+    request:
+      psql: /usr/lib/postgresql/{{ primacy_postgresql_version }}/bin/psql
+      socket: "{{ primacy_postgres.admin.socket | default('/var/run/postgresql') }}"
+      replication_role: "{{ primacy_postgres.replication.user | default('primacy_replication') }}"
+      seconds: "{{ primacy_patience }}"
+      dry_run: "{{ ansible_check_mode }}"
+      roles: "{{ primacy_roles }}"
+      databases: "{{ primacy_databases }}"
+  register: primacy_catalog
+  no_log: true
+  changed_when: false
+  failed_when: false
+  check_mode: false
+  delegate_to: "{{ primacy_primary_host | default(inventory_hostname) }}"
+  when: primacy_status_of_cluster | length > 0 and (primacy_roles + primacy_databases) | length > 0
+
+# The task above shows nothing, because it handles passwords.
+- name: Show what has changed in the roles and databases
+  ansible.builtin.debug:
+    msg: "{{ primacy_catalog.stderr_lines | default([]) }}"
+  changed_when: true
+  failed_when: primacy_catalog.rc != 0
+  when: primacy_catalog is not skipped and (primacy_catalog.rc != 0 or primacy_catalog.stderr != '')

@@ -1,0 +1,53 @@
+"""Waits until the managers have a leader, and prints its `primacy status` as JSON.
+
+With --cluster, it also waits for that cluster's primary, and with --pooler for an adapter.
+Ansible's own `until` would print a failure for each attempt.
+"""
+
+import argparse
+import json
+import shlex
+import subprocess
+import sys
+import time
+
+
+def obstacle(status, wanted):
+    # Without a leader, a manager may answer with an old state.
+    if not any(manager["role"] == "MANAGER_ROLE_LEADER" for manager in status["managers"]):
+        return "the managers have no leader. On their hosts, see: journalctl -u primacy-manager"
+    if not wanted.cluster:
+        return None
+    cluster = next((each for each in status["clusters"] if each["name"] == wanted.cluster), {})
+    if cluster.get("phase") != "PHASE_STEADY":
+        return f"{wanted.cluster} has no primary. See: primacy status"
+    for name in wanted.pooler:
+        problems = [each["problem"] for each in cluster["poolers"] if each["name"].startswith(name + " (")]
+        if not problems or any(problems):
+            why = max(problems, default="its adapter is not connected")
+            return f"{name} may not follow the primary: {why}. On that host, see: journalctl -u 'primacy-pooler@*'"
+    return None
+
+
+def main():
+    parser = argparse.ArgumentParser()
+    parser.add_argument("command")
+    parser.add_argument("seconds", type=int)
+    parser.add_argument("--cluster")
+    parser.add_argument("--pooler", nargs="*", default=[])
+    wanted = parser.parse_args()
+    command = shlex.split(wanted.command) + ["status", "--output", "json"]
+    deadline = time.monotonic() + wanted.seconds
+    while True:
+        answer = subprocess.run(command, capture_output=True, text=True, check=False)
+        why = answer.stderr or "primacy status failed" if answer.returncode else obstacle(json.loads(answer.stdout), wanted)
+        if not why:
+            print(answer.stdout)
+            return
+        # Waiting mends no mistake in the command or in its files.
+        if time.monotonic() >= deadline or answer.returncode in (2, 78):
+            sys.exit(why)
+        time.sleep(2)
+
+
+main()

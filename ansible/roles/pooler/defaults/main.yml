@@ -1,0 +1,2 @@
+---
+primacy_pgbouncer_settings: {}

@@ -1,0 +1,94 @@
+---
+- name: Refuse a pooler that no client could use
+  ansible.builtin.fail:
+    msg: >-
+      A pooler needs a role with a password in primacy_roles, and a database in primacy_databases.
+      The names of the databases may have only letters, digits, hyphens and underscores. No pooler was changed.
+  when: not primacy_logins or primacy_databases | rejectattr('name', 'match', '[A-Za-z0-9_-]+$') | length > 0
+
+- name: Configure PgBouncer
+  ansible.builtin.import_tasks: pgbouncer.yml
+  when: "'pgbouncer' in primacy_poolers"
+
+- name: Write the configuration of HAProxy
+  ansible.builtin.template:
+    src: haproxy.cfg.j2
+    dest: /etc/haproxy/haproxy.cfg
+    mode: "0644"
+    validate: /usr/sbin/haproxy -c -f %s
+  when: "'haproxy' in primacy_poolers"
+
+- name: Write the settings of the adapters
+  ansible.builtin.copy:
+    content: |
+      PRIMACY_MANAGERS={{ primacy_manager_addresses | join(',') }}
+      PRIMACY_CERTIFICATES=/etc/primacy/tls
+      {% for key, value in primacy_log.items() %}
+      PRIMACY_LOG_{{ key | upper }}={{ value }}
+      {% endfor %}
+      ARGUMENTS={{ item }} {{ primacy_cluster }} {{ primacy_pooler_programs[item].arguments }}
+    dest: /etc/primacy/pooler-{{ item }}.env
+    mode: "0644"
+  loop: "{{ primacy_poolers }}"
+
+# A handler would be forgotten if the playbook were interrupted. So a file records what each unit has loaded.
+# Only the first run restarts a pooler: it has Debian's configuration then, and no clients.
+- name: Start the poolers and their adapters, or load their changed files
+  ansible.builtin.shell:
+    cmd: |
+      set -e
+      load() { # unit, command for a change, files
+        unit=$1 verb=$2 record=/etc/primacy/.loaded-$1
+        shift 2
+        sums=$(sha256sum "$@")
+        [ -f $record ] && systemctl is-active --quiet $unit || verb=restart
+        if [ "$sums" != "$(cat $record 2>/dev/null)" ] || ! systemctl is-active --quiet $unit || ! systemctl is-enabled --quiet $unit; then
+          systemctl enable --quiet $unit
+          systemctl $verb $unit
+          echo "$sums" >$record
+          echo $verb $unit
+        fi
+      }
+      load {{ item }} reload {{ primacy_pooler_pem }} {{ primacy_pooler_programs[item].files }}
+      load primacy-pooler@{{ item }} restart /etc/primacy/pooler-{{ item }}.env
+  loop: "{{ primacy_poolers }}"
+  register: primacy_loaded
+  changed_when: primacy_loaded.stdout | default('') != ''
+
+- name: Wait until the adapters are connected
+  ansible.builtin.import_role:
+    name: primacy.postgresql.host
+    tasks_from: adapters
+
+# psql reads the password from standard input if it has no terminal.
+- name: Send a query through each pooler
+  ansible.builtin.shell:
+    cmd: |
+      password=$(cat)
+      for attempt in 1 2 3 4 5 6 7 8 9 10; do
+        said=$(setsid --wait timeout 20 psql -XAt --password -c 'select 1' -U {{ item.1.user | quote }} {{ target | quote }} 2>&1 <<END
+      $password
+      END
+        ) && exit
+        sleep 1
+      done
+      echo {{ item.0 }}: "${said#Password: }"
+      exit 1
+    stdin: "{{ (primacy_roles | selectattr('name', 'eq', item.1.user) | first).password | string }}"
+  vars:
+    target: host={{ primacy_address }} port={{ primacy_pooler_programs[item.0].port }} dbname={{ item.1.database }} target_session_attrs=primary
+  loop: "{{ primacy_poolers | product(primacy_logins) }}"
+  register: primacy_queries
+  no_log: true
+  changed_when: false
+  failed_when: false
+
+# The task above shows nothing, because it handles passwords.
+- name: Say why a query has failed
+  ansible.builtin.fail:
+    msg: >-
+      Clients cannot reach the primary through {{ failures | map(attribute='stdout') | join('; ') }}.
+      Check that `hba` admits this host, and see: journalctl -u {{ primacy_poolers | join(' -u ') }}
+  vars:
+    failures: "{{ primacy_queries.results | rejectattr('rc', 'eq', 0) }}"
+  when: not ansible_check_mode and failures | length > 0

@@ -1,0 +1,64 @@
+---
+- name: Make the directories of PgBouncer
+  ansible.builtin.shell:
+    cmd: install -d -o postgres /etc/pgbouncer/primacy && install -d /etc/systemd/system/pgbouncer.service.d
+    creates: "{{ primacy_pgbouncer_databases }}"
+
+- name: Let PgBouncer open enough files, and start again after a crash
+  ansible.builtin.copy:
+    content: |
+      [Service]
+      LimitNOFILE=65536
+      Restart=on-failure
+    dest: /etc/systemd/system/pgbouncer.service.d/primacy.conf
+    mode: "0644"
+
+- name: Read the databases of PgBouncer
+  ansible.builtin.command:
+    cmd: cat {{ primacy_pgbouncer_databases }}
+  register: primacy_pooled
+  changed_when: false
+  failed_when: false
+  check_mode: false
+
+# The address in this file belongs to the adapter.
+- name: Write the databases of PgBouncer
+  ansible.builtin.copy:
+    content: |
+      {% for database in primacy_databases %}
+      {{ database.name }} = {{ primacy_pooled.stdout | regex_search('host=[^ ]+ port=[0-9]+') or primary }} dbname={{ database.name }}
+      {% endfor %}
+    dest: "{{ primacy_pgbouncer_databases }}"
+    owner: postgres
+    mode: "0644"
+  vars:
+    primary: host={{ primacy_addresses[hostvars[primacy_first_host].primacy_primary_host] }} port=5432
+  when: primacy_pooled.stdout | regex_findall('(?m)^([^ ]+) =') != primacy_databases | map(attribute='name')
+
+# Both, because the nodes change to your own certificates one after the other.
+- name: Let PgBouncer trust your authority beside Primacy's
+  ansible.builtin.shell:
+    cmd: |
+      both=$(cat /etc/primacy/tls/roots.pem {{ primacy_postgres_tls.ca_file | quote }}) || exit
+      [ "$both" = "$(cat {{ primacy_postgres_ca }})" ] || { umask 022 && echo "$both" >{{ primacy_postgres_ca }} && echo written; }
+  register: primacy_trusted
+  changed_when: primacy_trusted.stdout | default('') != ''
+  when: "'ca_file' in primacy_postgres_tls"
+
+# As root, PgBouncer reads the file and then refuses to run. It has no other way to check a file.
+- name: Write the configuration of PgBouncer
+  ansible.builtin.template:
+    src: pgbouncer.ini.j2
+    dest: /etc/pgbouncer/pgbouncer.ini
+    owner: postgres
+    mode: "0640"
+    validate: sh -c '! timeout 10 /usr/sbin/pgbouncer %s 2>&1 | grep -v "should not run as root" | grep -E "ERROR|FATAL"'
+
+- name: Give PgBouncer the SCRAM secrets of the roles
+  ansible.builtin.copy:
+    content: "{{ hostvars[primacy_first_host].primacy_catalog.stdout | default('') }}\n"
+    dest: /etc/pgbouncer/userlist.txt
+    owner: postgres
+    mode: "0600"
+  no_log: true
+  diff: false

@@ -1,0 +1,30 @@
+---
+primacy_pooler_pem: /etc/primacy/tls/client-pooler-{{ primacy_name }}.pem
+primacy_postgres_ca: "{{ '/etc/pgbouncer/roots.pem' if 'ca_file' in primacy_postgres_tls else '/etc/primacy/tls/roots.pem' }}"
+primacy_pgbouncer_port: "{{ primacy_pgbouncer_settings.listen_port | default(6432) }}"
+primacy_pgbouncer_databases: /etc/pgbouncer/primacy/{{ primacy_cluster }}.ini
+primacy_pgbouncer_defaults:
+  listen_addr: "*"
+  listen_port: 6432
+  unix_socket_dir: /run/postgresql
+  pool_mode: transaction
+  max_client_conn: 1000
+  server_login_retry: 1 # with the default, one failed login blocks a pool for 15 s
+  ignore_startup_parameters: extra_float_digits # the JDBC driver sends it
+  auth_type: scram-sha-256
+  auth_file: /etc/pgbouncer/userlist.txt
+  client_tls_sslmode: require
+  client_tls_ca_file: /etc/primacy/tls/roots.pem
+  client_tls_cert_file: "{{ primacy_pooler_pem }}"
+  client_tls_key_file: "{{ primacy_pooler_pem }}"
+  server_tls_sslmode: "{{ 'prefer' if primacy_postgres_tls.mode | default('auto') in ['off', false] else 'verify-full' }}"
+  server_tls_ca_file: "{{ primacy_postgres_ca }}"
+primacy_pooler_programs:
+  pgbouncer:
+    port: "{{ primacy_pgbouncer_port }}"
+    files: /etc/pgbouncer/pgbouncer.ini /etc/pgbouncer/userlist.txt {{ primacy_postgres_ca | quote }}
+    arguments: --socket /run/postgresql/.s.PGSQL.{{ primacy_pgbouncer_port }} --databases {{ primacy_pgbouncer_databases }}
+  haproxy:
+    port: 5000
+    files: /etc/haproxy/haproxy.cfg /etc/primacy/tls/roots.pem
+    arguments: --socket /run/haproxy/primacy.sock --backend primary
