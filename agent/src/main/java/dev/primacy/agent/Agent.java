@@ -107,7 +107,6 @@ public final class Agent implements AutoCloseable {
     Metrics metrics = Metrics.ofAgent(settings.cluster().name(), settings.node().name());
     LocalServerSettings postgres = settings.postgres();
     commits = new AcknowledgedCommitProbe(postgres, evidence::committed);
-    peerProber = new PeerProber(answered -> sendToAll(link -> link.answer(answered)), metrics);
     activityResponder =
         new ActivityResponder(
             new ActivityInspector(postgres)::inspect,
@@ -119,6 +118,11 @@ public final class Agent implements AutoCloseable {
             this::wakeLoop,
             settings.settings().acknowledge(),
             took -> metrics.time(AgentMetric.COMMIT, took));
+    peerProber =
+        new PeerProber(
+            answered -> sendToAll(link -> link.answer(answered)),
+            server::refusesCertificateOf,
+            metrics);
     configurationResponder =
         new ConfigurationResponder(
             server, readHostFile, answer -> sendToAll(link -> link.answer(answer)));

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Checks for the managers whether another node is reachable from this host. Only one probe of a
@@ -23,12 +24,15 @@ import java.util.function.Consumer;
 final class PeerProber {
 
   private final Consumer<PeerProbed> answers;
+  private final Predicate<String> refusesCertificateOf;
   private final Metrics metrics;
   private final HostNames names = new HostNames();
   private final ConnectionProbe probe = ConnectionProbe.DEFAULT;
   private final Set<Address> underWay = ConcurrentHashMap.newKeySet();
 
-  PeerProber(Consumer<PeerProbed> answers, Metrics metrics) {
+  PeerProber(
+      Consumer<PeerProbed> answers, Predicate<String> refusesCertificateOf, Metrics metrics) {
+    this.refusesCertificateOf = refusesCertificateOf;
     this.answers = answers;
     this.metrics = metrics;
   }
@@ -52,7 +56,9 @@ final class PeerProber {
                 AgentMetric.PROBE,
                 Duration.ofNanos(System.nanoTime() - since),
                 answer.name().toLowerCase(Locale.ROOT));
-            sendResult(query, answer);
+            boolean unverified =
+                answer.isFromServer() && refusesCertificateOf.test(query.getNode());
+            sendResult(query, unverified ? Answer.UNVERIFIED : answer);
           });
     } finally {
       underWay.remove(address);

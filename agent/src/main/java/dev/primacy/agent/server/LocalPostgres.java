@@ -308,6 +308,11 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     }
   }
 
+  /** Whether this node could not verify that node's server. May be called from any thread. */
+  public boolean refusesCertificateOf(String node) {
+    return tls.refuses(node);
+  }
+
   void checkCertificatesSoon() {
     tls.checkSoon();
   }

@@ -1,5 +1,6 @@
 package dev.primacy.agent.settings;
 
+import dev.primacy.agent.tls.CertificateChange;
 import dev.primacy.api.v1.ConfigurationChecked;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.postgres.LocalInstance;
@@ -31,9 +32,9 @@ public record ConfigurationCheck(LocalInstance instance) {
             .findFirst()
             .map(c -> "parameters.%s %s (%s)".formatted(c.parameter(), c.reason(), c.hint()));
     try {
-      return conflict.isPresent()
-          ? conflict
-          : TrialStart.problem(OwnedParameters.removedFrom(wanted));
+      Optional<String> problem =
+          conflict.isPresent() ? conflict : TrialStart.problem(OwnedParameters.removedFrom(wanted));
+      return problem.isPresent() ? problem : CertificateChange.problem(instance.config(), wanted);
     } catch (IOException e) {
       return Optional.of(failed(e));
     }

@@ -68,6 +68,12 @@ public final class TlsWatch implements AutoCloseable {
     return findings;
   }
 
+  public boolean refuses(String node) {
+    return findings.stream()
+        .anyMatch(
+            f -> f.getKind() == SERVER_FINDING_KIND_UNVERIFIED_SERVER && f.getName().equals(node));
+  }
+
   /** Updates the files now. Call it before the server is started or copied from another one. */
   public void prepare() throws IOException {
     var _ = updateFiles(); // the next round reports the problems

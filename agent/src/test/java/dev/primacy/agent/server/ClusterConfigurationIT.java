@@ -69,6 +69,9 @@ class ClusterConfigurationIT {
                 "shared_preload_libraries=auto_explain;auto_explain.log_analyze=7", "Boolean"),
             Map.entry(
                 "hba=host all all all ldap ldapbindpasswd=secret", "'host all all all ldap ...'"),
+            Map.entry("huge_pages=on;shared_buffers=7TB", "of huge pages"),
+            Map.entry("logging_collector=on;log_directory=/no/such", "write to /no"),
+            Map.entry("unix_socket_group=nosuch", "would not start"),
             Map.entry("ssl=on", "server.crt"),
             Map.entry(
                 "hba=host all all 10.0.0.0/99 md5",
@@ -80,6 +83,28 @@ class ClusterConfigurationIT {
         .allSatisfy(mistake ->
             assertThat(server.local.check(version(2, mistake.getKey())).getProblem())
                 .contains(mistake.getValue()));
+  }
+
+  @Test
+  void aCheckKnowsWhatReplicationSlotsNeedAtTheNextStart() throws Exception {
+    TestServer server = cluster.server("a");
+    offer(server, 0, 1, version(2, "wal_level=logical"));
+    server.does(new CreateDatabaseCluster(1));
+    server.does(new LocalEffect.LoadRule(2, DurabilityRule.NONE_REQUIRED));
+    server.execute("select pg_create_physical_replication_slot('backup')");
+    assertThat(server.local.check(version(3, "work_mem=5MB")).getProblem()).isEmpty();
+
+    server.execute("select pg_create_logical_replication_slot('changes', 'pgoutput')");
+    assertThat(server.local.check(version(3, "work_mem=5MB")).getProblem())
+        .contains("changes needs wal_level=logical");
+    assertThat(
+            server
+                .local
+                .check(version(3, "wal_level=logical;max_replication_slots=1"))
+                .getProblem())
+        .contains("there are 2 slots");
+    assertThat(server.local.check(version(3, "wal_level=logical;huge_pages=try")).getProblem())
+        .isEmpty();
   }
 
   @Test
@@ -240,7 +265,7 @@ class ClusterConfigurationIT {
     TestCluster.await().until(() -> server.details().getConfigurationVersion() == version);
   }
 
-  private static ClusterConfiguration version(long version, String settings) {
+  static ClusterConfiguration version(long version, String settings) {
     SortedMap<String, String> parameters = new TreeMap<>();
     SortedMap<String, String> initdb = new TreeMap<>();
     for (String setting : settings.split(";", -1)) {

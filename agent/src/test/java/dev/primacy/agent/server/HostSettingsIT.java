@@ -114,10 +114,10 @@ class HostSettingsIT {
   @Test
   void aClientRuleThatTheServerCannotReadIsReportedAndDoesNotStay() throws Exception {
     String before = Files.readString(primary.config.hbaFile());
-    String broken = "host all all 10.1.0.0/99 scram-sha-256";
+    String broken = "host all all 10.1.0.0/99 ldap ldapbindpasswd=secret";
     primary.local.reconfigure(primary.config.with(primary.config.parameters(), List.of(broken)));
     ServerFinding refused = await(primary, SERVER_FINDING_KIND_UNREADABLE_RULE);
-    assertThat(refused.getOther()).isEqualTo(broken);
+    assertThat(refused.getOther()).isEqualTo("host all all 10.1.0.0/99 ldap ...");
     assertThat(refused.getCause()).contains("invalid");
     assertThat(Files.readString(primary.config.hbaFile()))
         .doesNotContain(broken)

@@ -87,6 +87,7 @@ class PostgresTlsIT {
       a.local.reconfigure(a.config);
       b.restartAgent(b.config.withTls(tls(b, ca, PostgresTls.Mode.AUTO)));
       awaitFinding(b, SERVER_FINDING_KIND_UNVERIFIED_SERVER, "it offers no TLS");
+      assertThat(List.of("a", "b")).filteredOn(b.local::refusesCertificateOf).containsExactly("a");
       refusesToStream(b, a, "server does not support SSL");
 
       b.local.reconfigure(b.config.withTls(tls(b, ca, PostgresTls.Mode.OPTIONAL)));
@@ -194,6 +195,26 @@ class PostgresTlsIT {
       DurableFiles.copy(next.issueForHost(HOST, VALID, id_kp_serverAuth), byHand);
       await(() -> a.details().getFindingsCount() + b.details().getFindingsCount() == 0);
       TestCluster.attach(b, a, 13);
+    }
+  }
+
+  @Test
+  void parametersCannotChooseACertificateThatStandbysRefuse() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestCa ca = TestCa.create(cluster.root().resolve("ca"));
+      TestCa other = TestCa.create(cluster.root().resolve("other"));
+      TestServer a = cluster.primary("a");
+      a.config.tlsDirectory().require(true);
+      give(a, ca, ca.issueForHost(HOST, VALID, id_kp_serverAuth));
+      a.local.prepareTls();
+      Path file = a.config.stateDir().resolve("own.pem");
+      DurableFiles.copy(other.issueForHost(HOST, VALID, id_kp_serverAuth), file);
+      String own = "ssl=on;ssl_cert_file=%1$s;ssl_key_file=%1$s".formatted(file);
+      String withCa = own + ";ssl_ca_file=" + other.directory().resolve(TlsFiles.ROOTS);
+
+      assertThat(a.local.check(ClusterConfigurationIT.version(2, own)).getProblem())
+          .contains("standbys would refuse", "does not trust");
+      assertThat(a.local.check(ClusterConfigurationIT.version(2, withCa)).getProblem()).isEmpty();
     }
   }
 

@@ -91,6 +91,7 @@ public final class EnumText {
       case SEEN_MEMORY_LOST -> "the agent has lost its state";
       case SEEN_PROMOTION_FAILED -> "the promotion failed";
       case SEEN_ANSWERED -> "the server answered";
+      case SEEN_UNVERIFIED -> "it answers, but its certificate is refused";
       case SEEN_REFUSED -> "connection refused";
       case SEEN_RESET -> "connection reset";
       case SEEN_TIMED_OUT -> "connection timed out";
@@ -177,7 +178,7 @@ public final class EnumText {
           "waiting for the first commit of the new primary";
       case NO_ACTION_REASON_NEW_PRIMARY_NOT_FOLLOWED ->
           "the new primary runs, but no other node can connect to it, so writes wait; open its port"
-              + " in the firewall, or promote another node:"
+              + " in the firewall, correct its certificate if primacy check says so, or promote another node:"
               + " primacy failover CLUSTER --to NODE";
       case NO_ACTION_REASON_WAITING_FOR_RULE ->
           "waiting until the primary has loaded the new durability rule";

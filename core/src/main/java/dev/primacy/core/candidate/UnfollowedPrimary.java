@@ -13,8 +13,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A new primary to which no other node can connect, for example because of a firewall. No standby
- * can acknowledge its first commit, so it would never be confirmed.
+ * A new primary to which no other node can connect, for example because of a firewall or of its
+ * certificate. No standby can acknowledge its first commit, so it would never be confirmed.
  *
  * <p>The managers replace it if the fault lies with this node alone: the others cannot connect to
  * it, but to another node. Nothing is lost, because it has acknowledged nothing. The choice of the

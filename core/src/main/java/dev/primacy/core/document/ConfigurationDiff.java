@@ -70,6 +70,14 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
     }
   }
 
+  private static boolean writesFullPages(ClusterConfiguration configuration) {
+    return configuration
+        .postgres()
+        .parameters()
+        .getOrDefault("full_page_writes", "on")
+        .matches("(?i)on|1|[ty].*");
+  }
+
   /** What an operator must confirm, in a cluster of so many standbys. */
   public List<String> warnings(int standbys) {
     Policy from = before.policy();
@@ -95,6 +103,10 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
           "this weakens durability: while commits wait for no standby, a failover may lose "
               + Units.formatSize(to.lossBoundBytes())
               + " of WAL");
+    }
+    if (writesFullPages(before) && !writesFullPages(after)) {
+      warnings.add(
+          "this weakens durability: without full_page_writes, a crash can damage data, unless the file systems of all nodes never tear a page");
     }
     if (!after.postgres().hba().containsAll(before.postgres().hba())
         || !after.postgres().ident().containsAll(before.postgres().ident())) {

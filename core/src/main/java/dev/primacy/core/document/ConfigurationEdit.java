@@ -151,7 +151,7 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
         ? Optional.of(
             "'%s' is not valid; write %s"
                 .formatted(setting.values().getFirst(), type.get().expected()))
-        : Optional.empty();
+        : ConfigurationKeys.harmOf(setting.key(), setting.values().getFirst().strip());
   }
 
   private static Optional<String> lineMistake(String key, String line) {

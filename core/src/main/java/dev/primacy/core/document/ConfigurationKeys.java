@@ -103,6 +103,31 @@ public final class ConfigurationKeys {
         : Optional.ofNullable(TYPES.get(key));
   }
 
+  /** Says why all nodes together must not have a value that PostgreSQL accepts. */
+  static Optional<String> harmOf(String key, String value) {
+    boolean isZero = value.matches("0+ *[a-z]*");
+    return switch (key) {
+      case PARAMETERS + "recovery_min_apply_delay" ->
+          Optional.of(
+                  "on all standbys, it would stop writes for that long after a failover; set it in the file of one host")
+              .filter(_ -> !isZero);
+      case PARAMETERS + "pre_auth_delay", PARAMETERS + "post_auth_delay" ->
+          Optional.of("would make all servers look frozen; remove it").filter(_ -> !isZero);
+      case PARAMETERS + "wal_sender_timeout",
+          PARAMETERS + "wal_receiver_timeout",
+          PARAMETERS + "tcp_user_timeout" ->
+          Optional.of(
+                  "is less than a second, so standbys would keep losing their connections; write a time such as 60s")
+              .filter(_ -> !isZero && value.matches("\\d{1,3} *(ms)?"));
+      // The agents judge a relative path, which Debian's postgresql.conf has.
+      case PARAMETERS + "include", PARAMETERS + "include_if_exists", PARAMETERS + "include_dir" ->
+          Optional.of(
+                  "would bring unchecked settings to all nodes at once; write them here, or include them in the hosts' files")
+              .filter(_ -> value.startsWith("/"));
+      default -> Optional.empty();
+    };
+  }
+
   /** Says what to write instead of a key that has no type. */
   static String whyUnknown(String key) {
     if (SECTIONS.contains(key)) {

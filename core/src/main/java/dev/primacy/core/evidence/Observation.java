@@ -31,7 +31,9 @@ public record Observation(String observer, Seen seen, long millisAgo, String hel
     /** A commit of the agent's own waits for the server's disk. */
     COMMIT_STUCK,
     HEARD_BY_STANDBY,
-    PROMOTION_FAILED
+    PROMOTION_FAILED,
+    /** The server answered, with a certificate that the observer refuses. */
+    UNVERIFIED
   }
 
   @Override

@@ -26,10 +26,17 @@ public record ProbeResult(ManagerId observer, Answer answer, MonoTime at) {
     /** There was no answer at all. */
     TIMED_OUT,
     /** The host accepted the connection, but the server sent nothing, as when it is frozen. */
-    MUTE;
+    MUTE,
+    /** The server is alive, but the probing node refuses its certificate, and cannot follow it. */
+    UNVERIFIED;
 
     /** Whether the server itself answered. */
     public boolean isFromServer() {
+      return canBeFollowed() || this == UNVERIFIED;
+    }
+
+    /** Whether a standby on the probing host could connect. */
+    public boolean canBeFollowed() {
       return this == ANSWERED || this == REJECTED;
     }
 
@@ -41,6 +48,7 @@ public record ProbeResult(ManagerId observer, Answer answer, MonoTime at) {
         case RESET -> Seen.RESET;
         case TIMED_OUT -> Seen.TIMED_OUT;
         case MUTE -> Seen.MUTE;
+        case UNVERIFIED -> Seen.UNVERIFIED;
       };
     }
   }

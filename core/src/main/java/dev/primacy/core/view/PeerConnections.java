@@ -26,7 +26,7 @@ public final class PeerConnections {
 
   /** Whether any node has recently connected to {@code node}. */
   public boolean isReached(NodeId node) {
-    return tried(node).anyMatch(e -> e.getValue().answer().isFromServer());
+    return tried(node).anyMatch(e -> e.getValue().answer().canBeFollowed());
   }
 
   /** Whether the node has accepted a connection, and only its answer did not come in time. */
@@ -51,7 +51,7 @@ public final class PeerConnections {
   }
 
   private Stream<Map.Entry<NodeId, ProbeResult.Asked>> failures(NodeId node) {
-    return tried(node).filter(e -> !e.getValue().answer().isFromServer());
+    return tried(node).filter(e -> !e.getValue().answer().canBeFollowed());
   }
 
   private Stream<Map.Entry<NodeId, ProbeResult.Asked>> tried(NodeId node) {

@@ -73,6 +73,15 @@ final class UnfollowedPrimaryTest {
   }
 
   @Test
+  void isReplacedIfTheOthersRefuseItsCertificate() {
+    assertThat(decision(behindAFirewall().given(v -> v.asked("b", "c", Answer.UNVERIFIED))))
+        .isInstanceOf(Commit.class);
+    assertThat(Answer.UNVERIFIED.isFromServer())
+        .as("a sign of life of a confirmed primary")
+        .isTrue();
+  }
+
+  @Test
   void hasTenSecondsToFindAStandby() {
     assertThat(decision(behindAFirewall().given(v -> v.shortFor(9_999)))).isEqualTo(WAITS);
     assertThat(decision(behindAFirewall().given(v -> v.shortFor(1_999))))

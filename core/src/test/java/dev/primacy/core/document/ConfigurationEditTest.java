@@ -42,6 +42,10 @@ final class ConfigurationEditTest {
           failover=10s                       | is a section
           parameters.a b=1                   | is not a name of a parameter
           parameters.a=1; parameters.A=2     | write the key once
+          parameters.Include=/etc/other.conf | unchecked settings
+          parameters.pre_auth_delay=5        | look frozen
+          parameters.wal_sender_timeout=60   | less than a second
+          parameters.recovery_min_apply_delay=1h | in the file of one host
           hba=host all all all trust         | allows logins without a password
           hba=host a a a ldapbindpasswd=x    | =(hidden)' has 'ldapbindpasswd=...' where
           ident=map root                     | is too short
@@ -51,6 +55,15 @@ final class ConfigurationEditTest {
           """)
   void aMistakeGetsOneMessage(String assignments, String message) {
     assertThat(problems(assignments)).singleElement().asString().contains(message);
+  }
+
+  @Test
+  void theDefaultsOfAPastedListAreNoHarm() {
+    var pasted =
+        after(
+            DEFAULT,
+            "parameters.recovery_min_apply_delay=0; parameters.tcp_user_timeout=0; parameters.wal_sender_timeout=60s; parameters.include_dir=conf.d");
+    assertThat(pasted.postgres().parameters()).hasSize(4);
   }
 
   @Test
@@ -100,6 +113,7 @@ final class ConfigurationEditTest {
       strings = {
         "synchronous.standbys=0",
         "synchronous.fallback=30s",
+        "parameters.full_page_writes=OFF",
         "failover.max_data_loss=1MB"
       })
   void onlyTheWayToLessDurabilityHasAWarning(String weaker) {

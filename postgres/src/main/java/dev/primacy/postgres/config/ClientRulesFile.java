@@ -59,6 +59,11 @@ public final class ClientRulesFile {
     return changed && errors.isEmpty();
   }
 
+  /** Returns a rule for status and history. Its options may hold a password. */
+  static String withoutOptions(String rule) {
+    return rule.replaceFirst("\\s(\\S+=|#).*", " ...");
+  }
+
   private static List<ServerFinding> errors(SuperuserSession session, String text)
       throws SQLException {
     List<String> lines = text.lines().toList();
@@ -67,7 +72,7 @@ public final class ClientRulesFile {
         row ->
             ServerFinding.newBuilder()
                 .setKind(SERVER_FINDING_KIND_UNREADABLE_RULE)
-                .setOther(lines.get(row.getInt(1) - 1))
+                .setOther(withoutOptions(lines.get(row.getInt(1) - 1)))
                 .setCause(row.getString(2))
                 .build());
   }

@@ -43,6 +43,15 @@ public final class ServerTlsSettings {
         : config.tls().own().or(config.tls()::agent);
   }
 
+  /** Returns the file with the certificate that PostgreSQL presents, itself or as a copy. */
+  public Path presented() {
+    return isSetByParameters()
+        ? named(CERTIFICATE).orElse(config.dataDir().resolve("server.crt"))
+        : source()
+            .map(PostgresTls.KeyFiles::certificate)
+            .orElse(config.tlsDirectory().certificate());
+  }
+
   /** Returns the files with the trusted CAs. */
   public List<Path> authorities() {
     List<Path> all = new ArrayList<>(config.tls().authorities());
@@ -85,9 +94,7 @@ public final class ServerTlsSettings {
     List<Path> used =
         !isSetByParameters()
             ? List.of(config.tlsDirectory().certificate())
-            : List.of(
-                named(CERTIFICATE).orElse(config.dataDir().resolve("server.crt")),
-                named(KEY).orElse(config.dataDir().resolve("server.key")));
+            : List.of(presented(), named(KEY).orElse(config.dataDir().resolve("server.key")));
     return "# The certificate's files were changed at %s.\n"
         .formatted(
             used.stream().map(file -> Instant.ofEpochMilli(file.toFile().lastModified())).toList());

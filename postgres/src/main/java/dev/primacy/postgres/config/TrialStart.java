@@ -113,23 +113,15 @@ public final class TrialStart {
    */
   private Optional<String> checkSizes() throws IOException {
     ProgramRunner.Ended ended = postgres(files.settings(), "-C", "shared_memory_size");
-    if (!ended.succeeded()) {
-      // PostgreSQL 14 cannot compute it.
-      return complaint(ended)
-          .or(ended::failure)
-          .filter(text -> !text.contains("shared_memory_size"))
-          .map(TrialStart::wouldNotStart);
-    }
-    long host =
-        Long.parseLong(
-                Files.readAllLines(Path.of("/proc/meminfo")).getFirst().replaceAll("\\D", ""))
-            / 1024;
-    String needed = ended.lastLine();
-    return needed.matches("\\d+") && Long.parseLong(needed) > host
-        ? Optional.of(
-            wouldNotStart(
-                "it needs %s MB of shared memory, and the host has %d MB".formatted(needed, host)))
-        : Optional.empty();
+    // PostgreSQL 14 cannot compute it.
+    Optional<String> refusal =
+        ended
+            .failure()
+            .map(failure -> complaint(ended).orElse(failure))
+            .filter(text -> !text.contains("shared_memory_size"));
+    long megabytes = ended.lastLine().matches("\\d+") ? Long.parseLong(ended.lastLine()) : 1;
+    return (refusal.isPresent() ? refusal : new StartNeeds(config).unmet(megabytes))
+        .map(TrialStart::wouldNotStart);
   }
 
   private Optional<String> start() throws IOException {
@@ -144,8 +136,7 @@ public final class TrialStart {
     if (rule.find()) {
       List<String> lines = rules.getOrDefault(rule.group(3), List.of());
       String line = lines.get(Math.min(Integer.parseInt(rule.group(2)), lines.size()) - 1);
-      // Its options may hold a password, and status and history show this text.
-      String shown = line.replaceFirst("\\s(\\S+=|#).*", " ...");
+      String shown = ClientRulesFile.withoutOptions(line);
       return Optional.of("%s: '%s': %s".formatted(rule.group(3), shown, rule.group(1)));
     }
     Matcher map = USER_MAP.matcher(ended.output());
@@ -176,7 +167,8 @@ public final class TrialStart {
     all.forEach((name, value) -> {
       if (name.matches("ssl.*_(file|dir)") && !value.isEmpty() && !value.startsWith("/")) {
         small.put(name, config.dataDir() + "/" + value);
-      } else if (name.matches("ssl.*|.*\\..*|m.._wal_size|wal_level|dynamic_library_path")) {
+      } else if (name.matches(
+          "ssl.*|.*\\..*|m.._wal_size|wal_level|dynamic_library_path|unix_socket_group|io_method")) {
         small.put(name, value);
       }
     });

@@ -123,6 +123,34 @@ class TlsIT {
   }
 
   @Test
+  void aNewPrimaryThatNoStandbyCanVerifyIsReplaced() throws Exception {
+    LocalCluster cluster = CLUSTER.cluster();
+    awaitVerifiedStreams();
+    PlannedNode wrong = cluster.plan().node(CLUSTER.testbed().standby(_ -> true));
+    String before = Files.readString(wrong.config());
+    Files.writeString(
+        wrong.config(), before.replace("agent:\n", "agent:\n  tags: {promotion: prefer}\n"));
+    setMode(wrong, "off");
+    try {
+      awaitOutput("check", "PostgreSQL on " + wrong.id() + " cannot be verified");
+      var _ = cluster.server(cluster.primary()).kill();
+      await()
+          .atMost(RealCluster.RECOVERY_TIMEOUT)
+          .pollInterval(Duration.ofSeconds(1))
+          .untilAsserted(() ->
+              assertThat(Run.of(cluster, "history", "--output", "json").out())
+                  .anyMatch(line -> line.matches("(?i).*not.followed.*")));
+      var _ = CLUSTER.awaitSteady();
+      assertThat(cluster.primary()).isNotEqualTo(wrong.id());
+    } finally {
+      Files.writeString(wrong.config(), before);
+      setMode(wrong, "auto");
+    }
+    awaitVerifiedStreams();
+    var _ = cluster.resumeFailovers();
+  }
+
+  @Test
   void theConnectionStringsVerifyTheirServer() throws Exception {
     LocalCluster cluster = CLUSTER.cluster();
     var _ = CLUSTER.awaitSteady();

@@ -125,7 +125,7 @@ final class Network implements SimulatedServerNetwork {
   long answerDelay(ProbeResult.Answer answer, long tick) {
     return switch (answer) {
       case TIMED_OUT, MUTE -> tick * 4;
-      case ANSWERED, REJECTED, REFUSED, RESET -> latency() * 2;
+      case ANSWERED, REJECTED, REFUSED, RESET, UNVERIFIED -> latency() * 2;
     };
   }
 
