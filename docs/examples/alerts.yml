@@ -52,7 +52,7 @@ groups:
           summary: "{{ $labels.cluster }} {{ $labels.node }} is still paused: run primacy status"
 
       - alert: PrimacyFailoverWouldBeSlow
-        expr: max by (cluster) (primacy_cluster_expected_write_gap_seconds) > 15
+        expr: max by (cluster) (primacy_cluster_expected_write_gap_seconds - primacy_cluster_failover_delay_seconds) > 15
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -190,6 +190,13 @@ public enum ManagerMetric implements Metric {
       "How long writes would pause if the primary's host were lost now; +Inf if that is unknown."
           + " No series while no failover is possible, or the primary is not healthy.",
       "cluster"),
+  CLUSTER_FAILOVER_DELAY(
+      "primacy_cluster_failover_delay_seconds",
+      GAUGE,
+      LEADING_MANAGER,
+      "The configured part of the expected write gap: `failover.delay`, or the longer lease."
+          + " No series while that gap has none.",
+      "cluster"),
   CLUSTER_FAILOVER_POSSIBLE(
       "primacy_cluster_failover_possible",
       GAUGE,

@@ -72,6 +72,7 @@ public final class WriteGapEstimate {
           Duration time = acknowledged.atLeast(promoted.time()).time();
           return WriteGap.newBuilder()
               .setMillis(takeover.untilFenced().plus(PROMOTION).plus(time).toMillis())
+              .setConfiguredMillis(takeover.configured().toMillis())
               .setUnknown(last.unknown())
               .setCandidate(candidate.name())
               .setSlowest(last.unknown() || time.isPositive() ? last.node().name() : "")

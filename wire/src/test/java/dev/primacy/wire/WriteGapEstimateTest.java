@@ -56,6 +56,12 @@ final class WriteGapEstimateTest {
   }
 
   @Test
+  void namesThePartThatIsConfigured() {
+    assertThat(gap().getMillis()).isEqualTo(2200);
+    assertThat(gap().getConfiguredMillis()).isEqualTo(1200);
+  }
+
+  @Test
   void theBacklogOfABusyStandbyAddsNothing() {
     standby("c", 5, ReplayPace.getDefaultInstance());
     assertThat(said()).isEqualTo("to b, 0 s for nobody");

@@ -31,13 +31,18 @@ public final class WriteGapText {
   }
 
   public static boolean isShort(WriteGap gap) {
-    return !gap.getUnknown() && gap.getMillis() <= LONG_MILLIS;
+    return !gap.getUnknown() && !isLong(gap);
+  }
+
+  /** A wait that the operator has chosen is no fault. */
+  private static boolean isLong(WriteGap gap) {
+    return gap.getMillis() - gap.getConfiguredMillis() > LONG_MILLIS;
   }
 
   /** An unknown gap is no problem while replay runs: its speed is measured within seconds. */
   static boolean isProblem(ClusterStatus cluster) {
     WriteGap gap = cluster.getWriteGap();
-    return gap.getMillis() > LONG_MILLIS
+    return isLong(gap)
         || (gap.getUnknown()
             && slowest(cluster)
                 .map(node -> node.getDetails().getReplayPace())

@@ -37,6 +37,16 @@ final class WriteGapTextTest {
   }
 
   @Test
+  void theConfiguredDelayIsNoProblem() {
+    cluster.getWriteGapBuilder().setCandidate("n3").setConfiguredMillis(20_000).setMillis(21_000);
+    assertThat(WriteGapText.isProblem(cluster.build())).isFalse();
+    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
+        .contains("  a failover would pause writes for about 21 s");
+    cluster.getWriteGapBuilder().setMillis(36_000);
+    assertThat(check()).contains("problem  orders: a failover to n3 would stop writes");
+  }
+
+  @Test
   void anUnknownGapIsAProblemOnlyIfReplayDoesNotRun() {
     cluster.getWriteGapBuilder().setCandidate("n3").setSlowest("n1").setUnknown(true);
     assertThat(check())

@@ -6,6 +6,7 @@ import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -13,23 +14,28 @@ import java.util.Optional;
  * Which nodes would take over if the primary changed now.
  *
  * @param untilFenced how long it would take to notice the failure and to fence the old primary
+ * @param configured the part of that time that follows from {@code failover.delay}
  * @param followers the standbys that could acknowledge the candidate's first commit
  * @param required how many of them would have to
  */
 public record ExpectedTakeover(
-    Duration untilFenced, NodeId candidate, List<NodeId> followers, int required) {
+    Duration untilFenced,
+    Duration configured,
+    NodeId candidate,
+    List<NodeId> followers,
+    int required) {
 
   static ExpectedTakeover ofFailover(ClusterView view, NodeId candidate, List<NodeId> followers) {
     Duration noticed = view.times().silent().plus(FailoverDelay.forSilence(view.state()));
-    Duration fenced =
+    Duration lease =
         view.state()
             .longestLease(view.state().primaryEpochs().getLast().primary())
             .filter(_ -> view.state().primaryEpochs().getLast().mayBeAsync())
             .map(LeaseTerms::length)
-            .filter(lease -> lease.compareTo(noticed) > 0)
-            .orElse(noticed);
+            .orElse(Duration.ZERO);
     return new ExpectedTakeover(
-        fenced,
+        Collections.max(List.of(lease, noticed)),
+        Collections.max(List.of(lease, view.state().policy().times().silent())),
         candidate,
         followers,
         PrimaryChoiceResult.required(view.state(), false, followers.size()));
@@ -46,6 +52,7 @@ public record ExpectedTakeover(
                     || view.state().primary().equals(Optional.of(id)))
             .toList();
     return new ExpectedTakeover(
+        Duration.ZERO,
         Duration.ZERO,
         target,
         followers,

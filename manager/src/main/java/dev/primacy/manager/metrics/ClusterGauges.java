@@ -6,6 +6,7 @@ import static dev.primacy.metrics.ManagerMetric.CLUSTER_DEGRADED;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_EPOCH;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_EXPECTED_WRITE_GAP;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_FAILOVERS_LEFT;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_FAILOVER_DELAY;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_FAILOVER_POSSIBLE;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_LAST_CONFIRMED;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_PAUSED;
@@ -80,8 +81,11 @@ final class ClusterGauges {
     readiness
         .flatMap(FailoverReadiness::takeover)
         .flatMap(new WriteGapEstimate(view, details)::of)
-        .map(gap -> gap.getUnknown() ? Double.POSITIVE_INFINITY : gap.getMillis() / MILLIS)
-        .ifPresent(seconds -> page.set(CLUSTER_EXPECTED_WRITE_GAP, seconds, cluster));
+        .ifPresent(gap -> {
+          double seconds = gap.getUnknown() ? Double.POSITIVE_INFINITY : gap.getMillis() / MILLIS;
+          page.set(CLUSTER_EXPECTED_WRITE_GAP, seconds, cluster);
+          page.set(CLUSTER_FAILOVER_DELAY, gap.getConfiguredMillis() / MILLIS, cluster);
+        });
     page.set(CLUSTER_FAILOVERS_LEFT, Math.max(0, state.failoversLeft()), cluster);
     page.set(CLUSTER_POLICY_REQUIRED, state.policy().required(), cluster);
     if (state.confirmed().isPresent()) {
