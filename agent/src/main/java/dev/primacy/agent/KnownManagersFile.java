@@ -72,8 +72,7 @@ final class KnownManagersFile {
     try {
       DurableFiles.write(file, text.toString());
     } catch (IOException e) {
-      LOGGER.warn(
-          "cannot save which managers there are, and continue without it: {}", FailureText.of(e));
+      LOGGER.warn("the agent cannot save the list of managers, and goes on: {}", FailureText.of(e));
     }
   }
 }

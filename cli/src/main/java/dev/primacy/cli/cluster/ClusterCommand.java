@@ -155,7 +155,7 @@ public final class ClusterCommand implements Runnable {
     private static String degrade(Policy policy) {
       AsyncFallbackMode mode = policy.getAsyncFallback().getMode();
       return mode == AsyncFallbackMode.ASYNC_FALLBACK_MODE_BY_SIZE
-          ? "; in a cluster with only one standby, commits continue without it after 10 s"
+          ? "; in a cluster with only one standby, commits continue without it after 10 s or a longer failover.delay"
           : "";
     }
   }

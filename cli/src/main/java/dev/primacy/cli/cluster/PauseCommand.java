@@ -6,6 +6,7 @@ import dev.primacy.api.v1.PauseRequest;
 import dev.primacy.api.v1.PauseResponse;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.cli.command.AwaitedStatus;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;

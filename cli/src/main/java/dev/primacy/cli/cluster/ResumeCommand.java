@@ -5,6 +5,7 @@ import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.ResumeFinding;
 import dev.primacy.api.v1.ResumeRequest;
 import dev.primacy.api.v1.ResumeResponse;
+import dev.primacy.cli.command.AwaitedStatus;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;

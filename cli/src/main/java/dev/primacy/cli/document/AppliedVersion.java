@@ -8,14 +8,12 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREADABL
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.ServerFinding;
-import dev.primacy.api.v1.StatusRequest;
-import dev.primacy.cli.command.Poller;
+import dev.primacy.cli.command.AwaitedStatus;
 import dev.primacy.cli.output.ServerFindingText;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 
 /** Waits until the nodes that answer have applied a version of the configuration, or refused it. */
 record AppliedVersion(ManagerClient managers, String cluster, long version) {
@@ -27,11 +25,8 @@ record AppliedVersion(ManagerClient managers, String cluster, long version) {
   List<String> await() {
     try {
       ClusterStatus status =
-          new Poller(LIMIT)
-              .until(() ->
-                  Optional.of(status())
-                      .filter(now -> now.getNodesList().stream().noneMatch(this::isExpected)))
-              .orElseGet(this::status);
+          new AwaitedStatus(managers, cluster, LIMIT)
+              .until(now -> now.getNodesList().stream().noneMatch(this::isExpected));
       return status.getNodesList().stream()
           .flatMap(node ->
               ServerFindingText.of(
@@ -63,11 +58,5 @@ record AppliedVersion(ManagerClient managers, String cluster, long version) {
   private boolean isRefusal(ServerFinding finding) {
     return finding.getKind() == SERVER_FINDING_KIND_CONFIGURATION_REFUSED
         && Long.parseLong(finding.getOther()) >= version;
-  }
-
-  private ClusterStatus status() {
-    return managers
-        .leader(o -> o.status(StatusRequest.newBuilder().setCluster(cluster).build()))
-        .getClusters(0);
   }
 }

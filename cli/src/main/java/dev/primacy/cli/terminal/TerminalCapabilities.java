@@ -38,10 +38,6 @@ public record TerminalCapabilities(boolean hasColours, boolean hasUnicode) {
     return (hasUnicode ? "─" : "-").repeat(width);
   }
 
-  public String bullet() {
-    return hasUnicode ? "●" : "*";
-  }
-
   public String arrow() {
     return hasUnicode ? "→" : "->";
   }

@@ -223,11 +223,6 @@ public record Policy(
         remoteApply);
   }
 
-  public Policy withIsolationLimit(Optional<Duration> limit) {
-    return new Policy(
-        required, asyncFallback, lossBoundBytes, times, lease, budget, limit, remoteApply);
-  }
-
   public Policy {
     if (required < 0 || lossBoundBytes < 0) {
       throw new IllegalArgumentException("W = " + required + ", loss bound " + lossBoundBytes);

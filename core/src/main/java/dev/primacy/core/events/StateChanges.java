@@ -85,6 +85,10 @@ final class StateChanges {
                               p.requestedBy(),
                               p.reason().isEmpty() ? "" : ": " + p.reason()))
                   .orElse(subject + " is no longer paused")));
+    } else if (!now.equals(before.pauses().of(node))) {
+      now.ifPresent(p ->
+          log.accept(
+              info("the pause of %s was renewed by %s".formatted(subject, p.requestedBy()))));
     }
   }
 

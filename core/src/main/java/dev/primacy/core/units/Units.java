@@ -13,7 +13,6 @@ import java.util.regex.Pattern;
  */
 public final class Units {
 
-  public static final String TIME_EXAMPLES = "500ms, 10s, 2min or 2h";
   public static final String SIZE_EXAMPLES = "0, 512kB or 16MB";
 
   /** Deadlines are counted in nanoseconds, and multiples of a time must still fit into them. */

@@ -102,7 +102,7 @@ public final class HighWaterMarkFile implements AutoCloseable {
     } catch (IOException e) {
       if (!failing) {
         LOGGER.warn(
-            "cannot save how far each node has come, and continue without it: {}",
+            "this manager cannot save how far each node has come, and goes on: {}",
             FailureText.of(e));
       }
       failing = true;

@@ -1,17 +1,16 @@
-package dev.primacy.cli.cluster;
+package dev.primacy.cli.command;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.StatusRequest;
-import dev.primacy.cli.command.Poller;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Predicate;
 
 /** Waits until the leader's status of a cluster meets a condition. */
-record AwaitedStatus(ManagerClient managers, String cluster, Duration limit) {
+public record AwaitedStatus(ManagerClient managers, String cluster, Duration limit) {
 
-  ClusterStatus now() {
+  public ClusterStatus now() {
     StatusRequest request = StatusRequest.newBuilder().setCluster(cluster).build();
     return managers.leader(o -> o.status(request)).getClustersList().stream()
         .findFirst()
@@ -19,7 +18,7 @@ record AwaitedStatus(ManagerClient managers, String cluster, Duration limit) {
   }
 
   /** Returns the last status, also if the time is over. */
-  ClusterStatus until(Predicate<ClusterStatus> condition) {
+  public ClusterStatus until(Predicate<ClusterStatus> condition) {
     return new Poller(limit).until(() -> Optional.of(now()).filter(condition)).orElseGet(this::now);
   }
 }
