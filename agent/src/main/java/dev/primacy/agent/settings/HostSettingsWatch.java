@@ -123,7 +123,8 @@ public final class HostSettingsWatch {
             .thenApply(Optional::of)
             .completeOnTimeout(Optional.empty(), limit.toMillis(), TimeUnit.MILLISECONDS)
             .join();
-    requested.remove(request);
+    request.cancel(false);
+    requested.removeIf(CompletableFuture::isDone);
     return found;
   }
 

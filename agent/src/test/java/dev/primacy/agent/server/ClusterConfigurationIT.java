@@ -26,7 +26,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -273,8 +272,8 @@ class ClusterConfigurationIT {
       (setting.startsWith("initdb.") ? initdb : parameters)
           .put(parts[0].replace("initdb.", ""), parts[1]);
     }
-    List<String> hba = Stream.ofNullable(parameters.remove("hba")).toList();
-    List<String> ident = Stream.ofNullable(parameters.remove("ident")).toList();
+    List<String> hba = Optional.ofNullable(parameters.remove("hba")).stream().toList();
+    List<String> ident = Optional.ofNullable(parameters.remove("ident")).stream().toList();
     return new ClusterConfiguration(
         version, Policy.QUORUM, new PostgresConfiguration(parameters, hba, ident, initdb));
   }

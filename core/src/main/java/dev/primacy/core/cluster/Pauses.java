@@ -31,7 +31,7 @@ public record Pauses(Optional<Pause> cluster, SortedMap<NodeId, Pause> nodes, lo
 
   /** Returns the pause of the node, or without a node that of the cluster. */
   public Optional<Pause> of(Optional<NodeId> node) {
-    return node.isPresent() ? node.map(nodes::get) : cluster;
+    return node.isPresent() ? Optional.ofNullable(nodes.get(node.get())) : cluster;
   }
 
   public boolean names(NodeId node) {

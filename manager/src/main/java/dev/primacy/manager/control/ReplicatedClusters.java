@@ -180,11 +180,14 @@ public final class ReplicatedClusters {
    */
   public void awaitNewerThan(ClusterState seen) {
     Deadline deadline = Deadline.in(Duration.ofSeconds(COMMIT_SECONDS));
-    while (!deadline.hasPassed()
-        && snapshots().get(seen.id()) instanceof Snapshot now
-        && now.view().state().revision() == seen.revision()) {
+    while (!deadline.hasPassed() && isShown(seen)) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
     }
+  }
+
+  private boolean isShown(ClusterState state) {
+    Snapshot now = snapshots().get(state.id());
+    return now != null && now.view().state().revision() == state.revision();
   }
 
   /** Writes a change to the log, and waits until it is applied. */

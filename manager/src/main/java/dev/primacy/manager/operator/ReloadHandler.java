@@ -22,7 +22,7 @@ record ReloadHandler(ReplicatedClusters clusters, AgentStreams agents) {
             : List.of(ReplicatedClusters.node(state, request.getNode()));
     List<NodeId> asked =
         nodes.stream()
-            .filter(agents.connected(state.id())::contains)
+            .filter(node -> agents.connected(state.id()).contains(node))
             .filter(node -> !state.pauses().names(node))
             .toList();
 
