@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The keys of the document, and the values that each one takes. */
 public final class ConfigurationKeys {
@@ -105,27 +106,31 @@ public final class ConfigurationKeys {
 
   /** Says why all nodes together must not have a value that PostgreSQL accepts. */
   static Optional<String> harmOf(String key, String value) {
-    boolean isZero = value.matches("0+ *[a-z]*");
-    return switch (key) {
-      case PARAMETERS + "recovery_min_apply_delay" ->
-          Optional.of(
-                  "on all standbys, it would stop writes for that long after a failover; set it in the file of one host")
-              .filter(_ -> !isZero);
-      case PARAMETERS + "pre_auth_delay", PARAMETERS + "post_auth_delay" ->
-          Optional.of("would make all servers look frozen; remove it").filter(_ -> !isZero);
-      case PARAMETERS + "wal_sender_timeout",
-          PARAMETERS + "wal_receiver_timeout",
-          PARAMETERS + "tcp_user_timeout" ->
-          Optional.of(
-                  "is less than a second, so standbys would keep losing their connections; write a time such as 60s")
-              .filter(_ -> !isZero && value.matches("\\d{1,3} *(ms)?"));
-      // The agents judge a relative path, which Debian's postgresql.conf has.
-      case PARAMETERS + "include", PARAMETERS + "include_if_exists", PARAMETERS + "include_dir" ->
-          Optional.of(
-                  "would bring unchecked settings to all nodes at once; write them here, or include them in the hosts' files")
-              .filter(_ -> value.startsWith("/"));
-      default -> Optional.empty();
-    };
+    if (value.matches("0+ *[a-z]*")) {
+      return Optional.empty();
+    }
+    if (isParameter(key, "recovery_min_apply_delay")) {
+      return Optional.of(
+          "on all standbys, it would stop writes for that long after a failover; set it in the file of one host");
+    }
+    if (isParameter(key, "pre_auth_delay", "post_auth_delay")) {
+      return Optional.of("would make all servers look frozen; remove it");
+    }
+    if (isParameter(key, "wal_sender_timeout", "wal_receiver_timeout", "tcp_user_timeout")
+        && value.matches("\\d{1,3} *(ms)?")) {
+      return Optional.of(
+          "is less than a second, so standbys would keep losing their connections; write a time such as 60s");
+    }
+    // The agents judge a relative path, which Debian's postgresql.conf has.
+    if (isParameter(key, "include", "include_if_exists", "include_dir") && value.startsWith("/")) {
+      return Optional.of(
+          "would bring unchecked settings to all nodes at once; write them here, or include them in the hosts' files");
+    }
+    return Optional.empty();
+  }
+
+  private static boolean isParameter(String key, String... names) {
+    return Stream.of(names).anyMatch(name -> key.equals(PARAMETERS + name));
   }
 
   /** Says what to write instead of a key that has no type. */

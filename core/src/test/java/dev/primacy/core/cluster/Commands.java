@@ -19,6 +19,7 @@ import dev.primacy.core.wal.Lineage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Creates every command in several variants, of which some fit a given state and some do not. */
 final class Commands {
@@ -46,6 +47,11 @@ final class Commands {
     state.history().forEach(r -> commands.add(new ReplicatedCommand.MeasureLoss(r.id(), A, 7)));
     commands.add(new ReplicatedCommand.ResumeFailovers());
     commands.add(new ReplicatedCommand.RemoveNode(B));
+    Pauses.Pause pause = new Pauses.Pause("an operator", "", 0, OptionalLong.empty());
+    commands.add(new ReplicatedCommand.BeginPause(Optional.empty(), pause));
+    commands.add(new ReplicatedCommand.BeginPause(Optional.of(B), pause));
+    commands.add(new ReplicatedCommand.ResumeNode(B));
+    commands.add(new ReplicatedCommand.ResumeCluster(Optional.empty()));
     commands.add(
         new ReplicatedCommand.ChangeConfiguration(Policy.ASYNC, PostgresConfiguration.NONE));
     for (long number : List.of(state.epoch().number(), state.epoch().number() + 1)) {

@@ -37,7 +37,7 @@ final class OperationDiagramTest {
 
   private record Move(Class<?> from, Class<?> command, Class<?> to) {}
 
-  private record Example(Class<?> state, Class<?> lastCommand) {}
+  private record Example(Class<?> state, Class<?> reachedBy, boolean noNodeIsPaused) {}
 
   private final List<Operation> reached = new ArrayList<>();
   private final Set<Class<?>> accepted = new LinkedHashSet<>();
@@ -60,7 +60,7 @@ final class OperationDiagramTest {
         if (!after.operation().equals(before.operation())) {
           moves.add(new Move(before.operation().getClass(), command.getClass(), state));
         }
-        if (seen.add(new Example(state, command.getClass()))) {
+        if (seen.add(new Example(state, command.getClass(), after.pauses().nodes().isEmpty()))) {
           open.add(after);
         }
       }

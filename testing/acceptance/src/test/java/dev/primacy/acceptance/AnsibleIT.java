@@ -47,7 +47,7 @@ class AnsibleIT extends OnFreshHosts {
             cat >group_vars/primacy_nodes.yml <<END
             primacy_virtual_ip: %s
             primacy_log: {level: info}
-            primacy_on_role_change: {command: "echo >>/tmp/role-changed"}
+            primacy_on_role_change: {command: "echo >>/var/lib/postgresql/role-changed"}
             primacy_raft: {election_timeout: 1s}
             END
             """
@@ -87,7 +87,7 @@ class AnsibleIT extends OnFreshHosts {
     assertThat(query(primary, "select ssl from pg_stat_replication join pg_stat_ssl using (pid)"))
         .as("the standbys stream with TLS")
         .isEqualTo("t\nt");
-    String _ = shell("ssh %s test -e /tmp/role-changed".formatted(primary));
+    String _ = shell("ssh %s test -e /var/lib/postgresql/role-changed".formatted(primary));
     assertPoolersLeadTo(primary);
     ConnectionString database = onAllNodes("shop", password);
     ConnectionString byVirtualIp =
