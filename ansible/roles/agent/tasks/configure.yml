@@ -17,7 +17,8 @@
   block:
     - name: Show what the inventory would change
       ansible.builtin.debug:
-        msg: "{{ (primacy_change['diff'] if ansible_diff_mode else [primacy_change.summary]) + primacy_change['warnings'] + primacy_change.notes }}"
+        msg: "{{ (primacy_change['diff'] if ansible_diff_mode else [primacy_change.summary | replace('only checked: ', '')])
+          + primacy_change['warnings'] + primacy_change.notes }}"
 
     - name: Keep what was changed outside the inventory
       ansible.builtin.set_fact:

@@ -4,7 +4,6 @@ primacy_address: "{{ inventory_hostname }}"
 primacy_postgresql_version: 15
 primacy_data_dir: "/var/lib/postgresql/{{ primacy_cluster }}"
 primacy_parameters: {}
-primacy_hba: []
 primacy_tags: {}
 primacy_postgres: {}
 primacy_certificates: "{{ inventory_dir }}/primacy-tls"

@@ -30,17 +30,12 @@ argument_specs:
         description: Parameters of PostgreSQL for this host. They override those of primacy_configuration.
         type: dict
         default: {}
-      primacy_hba:
-        description: Lines of pg_hba.conf for this host. Those for all nodes belong in primacy_configuration.
-        type: list
-        elements: str
-        default: []
       primacy_tags:
         description: Properties of the node, such as its zone.
         type: dict
         default: {}
       primacy_postgres:
-        description: Any other keys of `agent.postgres` in docs/reference/configuration.md, such as wal_dir.
+        description: Any other keys of `agent.postgres` in docs/reference/configuration.md, such as wal_dir or this host's own hba.
         type: dict
         default: {}
       primacy_certificates:

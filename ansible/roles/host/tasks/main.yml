@@ -32,6 +32,8 @@
         Move that away, or take this host out of the pooler's group.
     - wrong: "{{ primacy_virtual_ip_units | length > 0 and not primacy_listen | intersect(['*', '0.0.0.0', primacy_virtual_ip]) }}"
       message: PostgreSQL would not listen on the virtual IP address. Remove primacy_listen.
+    - wrong: "{{ primacy_hba is defined }}"
+      message: primacy_hba would be ignored. Write its lines as `hba` into primacy_configuration.
   loop_control:
     label: check
 
