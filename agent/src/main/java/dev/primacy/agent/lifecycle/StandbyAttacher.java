@@ -78,7 +78,7 @@ public final class StandbyAttacher {
       return new InterruptedPromotion(instance).forget(files, deadline);
     }
     instance.directory().writeToken(effect.token());
-    new StandbyNote(instance.directory()).put();
+    new StandbyNote(instance.directory()).put(effect.lineage().current());
     Optional<Position> held = WalEndFinder.at(instance.directory(), state.replayed(), state);
     if (held.isPresent()) {
       new WalEndAtFollow(instance.directory()).note(held.get());
@@ -102,7 +102,7 @@ public final class StandbyAttacher {
   private EffectOutcome withoutSession(
       Attach effect, Address upstream, Postmaster postmaster, Position end) throws IOException {
     instance.directory().writeToken(effect.token());
-    new StandbyNote(instance.directory()).put();
+    new StandbyNote(instance.directory()).put(effect.lineage().current());
     new WalEndAtFollow(instance.directory()).note(end);
     new OwnedSettings(instance).write(settings(conninfo(effect, upstream)));
     return EffectOutcome.doneIf(postmaster.signal(Libc.SIGHUP), "the server has ended");

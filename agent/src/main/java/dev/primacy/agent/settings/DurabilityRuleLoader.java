@@ -8,6 +8,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -84,6 +85,7 @@ public final class DurabilityRuleLoader {
     Files.deleteIfExists(proofFile());
     instance.directory().noteRule();
     instance.directory().putStandbySignal();
+    new StandbyNote(instance.directory()).delete(); // a promotion by hand leaves it
     EffectOutcome loaded =
         new OwnedSettings(instance)
             .put(

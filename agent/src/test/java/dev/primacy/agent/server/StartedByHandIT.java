@@ -3,13 +3,16 @@ package dev.primacy.agent.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.Detach;
+import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.process.Postmaster;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
@@ -74,6 +77,22 @@ class StartedByHandIT {
     b.does(new StartDetached());
     startWithoutSignalFile(b);
     assertThat(b.facts().server()).isInstanceOf(ObservedServer.Absent.class);
+  }
+
+  @Test
+  void thatIsAlsoNoticedIfThePrimaryWasPromotedByHand() throws Exception {
+    b.does(new Detach());
+    b.sql("select pg_promote()");
+    b.does(new LoadRule(13, DurabilityRule.NONE_REQUIRED));
+    TestServer c = cluster.detached("c");
+    c.does(new Attach(new ObservedServer.Upstream(b.address(), "c_14"), 14, b.primary().lineage()));
+    b.execute("create table public.later ()");
+    TestCluster.await()
+        .until(() -> c.sql("select to_regclass('public.later') is not null").equals("t"));
+
+    startWithoutSignalFile(c);
+    assertThat(c.facts().server()).isInstanceOf(ObservedServer.Absent.class);
+    assertThat(new StandbyNote(b.config.directory()).file()).doesNotExist();
   }
 
   @Test

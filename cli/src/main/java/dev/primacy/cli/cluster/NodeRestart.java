@@ -87,7 +87,7 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
     String name = before.getName();
     List<NodeStatus> standbys =
         await(name, "no manager answers", Optional::of).getNodesList().stream()
-            .filter(n -> n.getState().equals("streaming"))
+            .filter(n -> n.getState().equals("streaming") && !n.getAgentPaused())
             .toList();
     long operation = beginRestart(before);
     if (operation != 0) {

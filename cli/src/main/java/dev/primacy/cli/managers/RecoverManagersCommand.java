@@ -12,6 +12,7 @@ import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.cli.output.ManagersText;
+import dev.primacy.cli.output.PauseText;
 import dev.primacy.cli.output.RecoveryText;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
@@ -232,11 +233,19 @@ final class RecoverManagersCommand extends RemoteCommand {
           Exit.FAILED,
           name + " was not taken over, because its state has just changed; repeat this command");
     }
-    context
-        .out()
-        .println(
-            "%s: the managers have taken it over, and failovers are possible again"
-                .formatted(name));
+    boolean isPaused =
+        new Poller(SETTLING)
+            .until(() ->
+                status(managers).getClustersList().stream()
+                    .filter(c -> c.getName().equals(name))
+                    .findFirst())
+            .filter(PauseText::isPaused)
+            .isPresent();
+    String next =
+        isPaused
+            ? "but it is paused, so there is no failover until: primacy resume " + name
+            : "and failovers are possible again";
+    context.out().println("%s: the managers have taken it over, %s".formatted(name, next));
   }
 
   private RecoverClusterResponse send(ManagerClient managers, String name, boolean only) {

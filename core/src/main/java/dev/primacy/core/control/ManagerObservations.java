@@ -265,7 +265,7 @@ final class ManagerObservations {
             .isEmpty()
         && observations
             .report()
-            .filter(h -> !h.report().obeys(state.epoch(), state.revision()))
+            .filter(h -> !h.report().hasAccepted(state.epoch(), state.revision()))
             .isPresent();
   }
 

@@ -61,7 +61,10 @@ public final class NodeGoals {
       return Optional.empty();
     }
     if (paused) {
-      return Optional.of(new Goal.Paused(serving(view.state(), id)));
+      return Optional.of(
+          hasMissedItsReplacement(view.state(), report.get())
+              ? new Goal.Stopped()
+              : new Goal.Paused(serving(view.state(), id)));
     }
     return switch (view.state().operation()) {
       case Created _ -> Optional.empty();
@@ -77,6 +80,29 @@ public final class NodeGoals {
       case Promoting _ -> Optional.of(chosen(view, id, node.get()));
       case Steady _ -> Optional.of(steady(view.state(), id, node.get()));
     };
+  }
+
+  /**
+   * Whether the node may still run as the primary of an earlier epoch, for example after a stall of
+   * its host. That is nobody's work by hand, and a pause would keep it open to clients.
+   */
+  private static boolean hasMissedItsReplacement(ClusterState state, AgentReport report) {
+    boolean wasPrimary =
+        switch (report.memory().goal()) {
+          case Goal.BePrimary _,
+              Goal.PrepareSwitchover _,
+              Goal.PromiseOnly _,
+              Goal.StopPrimary _,
+              Goal.Stopped _ ->
+              true;
+          case Goal.Paused(var serving) -> serving == Goal.Paused.Serving.WRITES;
+          case Goal.Enrol _, Goal.Bootstrap _, Goal.BeStandby _, Goal.Detached _, Goal.Rebuild _ ->
+              false;
+        };
+    return wasPrimary
+        && (report.server() instanceof ObservedServer.Primary
+            || report.server() instanceof ObservedServer.Unresponsive)
+        && state.primaryEpochs().stream().noneMatch(e -> e.primary().equals(report.node()));
   }
 
   private static Goal.Paused.Serving serving(ClusterState state, NodeId id) {

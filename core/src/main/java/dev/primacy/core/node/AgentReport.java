@@ -83,9 +83,13 @@ public record AgentReport(
    * later.
    */
   public boolean obeys(Epoch epoch, long index) {
+    return hasAccepted(epoch, index) && !memory.isPaused();
+  }
+
+  /** Like {@link #obeys}, but the order may be a pause, in which the agent enforces nothing. */
+  public boolean hasAccepted(Epoch epoch, long index) {
     return memory.enrolled()
         && memory.accepted().epoch().equals(epoch)
-        && !memory.isPaused()
         && memory.accepted().index() >= index;
   }
 

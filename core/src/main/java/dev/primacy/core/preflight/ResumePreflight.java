@@ -68,14 +68,21 @@ public record ResumePreflight(
     givenUp = List.copyOf(givenUp);
   }
 
-  /** Returns the nodes whose agents act again after this pause. */
+  /**
+   * Returns the nodes whose agents act again after this pause, and any that would be a second
+   * primary.
+   */
   public List<NodeId> nodes() {
     return view.state().nodes().ids().stream()
         .filter(id ->
             node.isPresent()
                 ? node.get().equals(id)
-                : id.equals(primary()) || !view.state().isOutOfService(id))
+                : id.equals(primary()) || !view.state().isOutOfService(id) || runsAsPrimary(id))
         .toList();
+  }
+
+  private boolean runsAsPrimary(NodeId id) {
+    return view.report(id).filter(r -> r.server() instanceof ObservedServer.Primary).isPresent();
   }
 
   /** Returns the node whose WAL counts. */

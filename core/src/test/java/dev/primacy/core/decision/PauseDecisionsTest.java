@@ -14,6 +14,7 @@ import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Switchover;
@@ -85,6 +86,26 @@ final class PauseDecisionsTest {
         .given(v -> v.leaseEndsIn("a", -1));
     assertThat(new CandidateProof(cluster.view(), List.of()).fences(Optional.empty()).isEmpty())
         .isEqualTo(wasPaused);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPrimaryThatMissedItsFailoverIsStoppedBeforeItsPause(boolean wholeCluster) {
+    ClusterBuilder cluster = three();
+    Goal before = NodeGoals.of(cluster.view(), node("a")).orElseThrow();
+    cluster.begin().choosePromotion("b", "1:100", "c", 1).confirm("1:100 2");
+    (wholeCluster ? cluster.paused() : cluster.paused("a")).memory("a", m -> m.goal(before));
+    assertThat(NodeGoals.of(cluster.view(), node("a"))).contains(new Goal.Stopped());
+
+    cluster.memory("a", m -> m.goal(new Goal.Stopped()));
+    assertThat(NodeGoals.of(cluster.view(), node("a"))).contains(new Goal.Stopped());
+
+    Goal pause = NodeGoals.of(cluster.sees("a", DOWN).view(), node("a")).orElseThrow();
+    assertThat(pause).isInstanceOf(Goal.Paused.class);
+
+    // From now on, a primary there is the operator's work.
+    cluster.memory("a", m -> m.goal(pause)).sees("a", PrimaryBuilder.aPrimary().build());
+    assertThat(NodeGoals.of(cluster.view(), node("a"))).contains(pause);
   }
 
   @Test

@@ -28,6 +28,17 @@ final class ResumePreflightTest {
     return aCluster().withPrimary("a").withStandby("b").withStandby("c").paused();
   }
 
+  private static ClusterBuilder pausedWithoutC() {
+    return aCluster()
+        .withPrimary("a")
+        .withStandby("b")
+        .withStandby("c")
+        .paused("c")
+        .pendingRule(1, "b")
+        .activate()
+        .paused();
+  }
+
   private static ObservedServer stoppedAt(String end) {
     return new ObservedServer.Down(false, Optional.of(Texts.at(end)));
   }
@@ -46,6 +57,9 @@ final class ResumePreflightTest {
             "a SERVER_SILENT",
             true),
         arguments(paused().sees("b", PROMOTED), "", "b OTHER_PRIMARY", true),
+        arguments(pausedWithoutC().silent("c", 60_000), "", "", true),
+        arguments(
+            pausedWithoutC().sees("a", CRASHED).sees("c", PROMOTED), "", "c OTHER_PRIMARY", true),
         arguments(paused().sees("a", PROMOTED), "", "a OTHER_PRIMARY", true),
         arguments(paused().sees("b", stoppedAt("2*:150")), "", "b OWN_WAL", true),
         arguments(paused().facts("a", f -> f.token(99)), "", "a DATA_REPLACED", true),

@@ -7,6 +7,7 @@ import dev.primacy.core.operation.Operation;
 import dev.primacy.core.preflight.ResumePreflight;
 import dev.primacy.core.preflight.ResumePreflight.Finding;
 import java.util.List;
+import java.util.Optional;
 
 /** Says what was found on a node at the end of a pause, and what follows from it. */
 record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
@@ -55,7 +56,7 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
               ? "it stays primary"
               : "the failover or switchover goes on";
       case PRIMARY_WITH_OTHER_RULE ->
-          "the setting is put back; no standby can take over until it has all commits";
+          "the setting is put back, so commits may wait for standbys again; no standby can take over until it has all commits";
       case PRIMARY_ADOPTED ->
           "it stays primary, and applications are sent there; commits wait until its standbys follow";
       case PRIMARY_STOPPED -> "a failover follows, to this node or to one with all of its WAL";
@@ -68,7 +69,12 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
           preflight.wantedPrimary().isPresent()
               ? "stop it with pg_ctl stop. Or " + keepOrGiveUp()
               : keepOrGiveUp();
-      case OWN_WAL -> keepOrGiveUp();
+      case OWN_WAL ->
+          followed()
+              .map(other ->
+                  "%s holds that WAL too; to keep it, add --primary %s. Or %s"
+                      .formatted(other, other, giveUp()))
+              .orElseGet(this::keepOrGiveUp);
       case WAL_END_UNKNOWN ->
           "create standby.signal there, start it, and let it replay its WAL. Or " + giveUp();
       case DATA_REPLACED -> "put the directory back. Or " + giveUp();
@@ -77,6 +83,16 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
       case NOT_PROMOTED -> "start or promote it, or leave out --primary";
       case OLD_PRIMARY_UNCONTROLLED -> "stop its PostgreSQL, and start its agent";
     };
+  }
+
+  /** Returns the node that was promoted by hand, if this one can follow it without a loss. */
+  private Optional<NodeId> followed() {
+    return preflight.nodes().stream()
+        .filter(other -> preflight.finding(other) == Finding.OTHER_PRIMARY)
+        .filter(other ->
+            new ResumePreflight(preflight.view(), preflight.node(), Optional.of(other), List.of())
+                .passes(node))
+        .findFirst();
   }
 
   private String keepOrGiveUp() {
@@ -103,6 +119,9 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
   }
 
   private String cost() {
+    if (preflight.node().isEmpty() && preflight.view().state().isOutOfService(node)) {
+      return "it stays as it is until its own pause ends, so keep clients away from it";
+    }
     return node.equals(preflight.primary())
         ? "if it cannot go on as primary, choose its successor with primacy failover, which shows what may be lost"
         : "it becomes a standby, and loses whatever the primary lacks";

@@ -32,7 +32,18 @@ public record StandbyNote(DataDirectory directory) {
     }
   }
 
-  /** Must be called before the server is promoted by order. */
+  /**
+   * Also notes the primary's timeline if it was begun by hand, and so could pass for the server's
+   * own.
+   */
+  public void put(Timeline followed) throws IOException {
+    put();
+    if (isByHand(followed) && !says(DIVERGED)) {
+      DurableFiles.ensure(file(), follows(followed));
+    }
+  }
+
+  /** Must be called before the server is promoted by order, or is kept as primary. */
   public void delete() throws IOException {
     DurableFiles.delete(file());
   }
@@ -45,7 +56,7 @@ public record StandbyNote(DataDirectory directory) {
     if (Files.notExists(file())) {
       return false;
     }
-    if (DurableFiles.read(file()).filter(DIVERGED::equals).isPresent()) {
+    if (says(DIVERGED)) {
       return true;
     }
     // Until its first start, a copy has the control file of the primary.
@@ -62,6 +73,18 @@ public record StandbyNote(DataDirectory directory) {
   private boolean isPromotedByHand() throws IOException {
     Fork newest = directory.segments().newestAfter(new Fork(Timeline.FIRST.number(), Lsn.ZERO));
     Timeline timeline = directory.history().timeline(newest.timeline());
+    return isByHand(timeline) && !says(follows(timeline));
+  }
+
+  private static boolean isByHand(Timeline timeline) {
     return !timeline.equals(Timeline.FIRST) && !timeline.isOrdered();
+  }
+
+  private static String follows(Timeline timeline) {
+    return "follows " + timeline.number() + " " + timeline.id() + "\n";
+  }
+
+  private boolean says(String text) throws IOException {
+    return DurableFiles.read(file()).filter(text::equals).isPresent();
   }
 }

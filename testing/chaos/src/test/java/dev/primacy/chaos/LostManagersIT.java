@@ -112,6 +112,18 @@ class LostManagersIT {
     requireFailover();
   }
 
+  @Test
+  void aPauseIsRecoveredToo() throws IOException {
+    run("pause");
+    lose(managers.toArray(ManagerId[]::new));
+    awaitLeaderWithoutRecord();
+    assertThat(run("managers", "recover", "--yes"))
+        .contains("primacy resume")
+        .doesNotContain("failovers are possible again");
+    assertThat(run("resume")).contains("the pause has ended");
+    requireNothingHappened();
+  }
+
   /** Their directories were on a disk that comes back when others have long taken over. */
   @Test
   void managersThatComeBackLaterAreRefused() throws IOException {

@@ -8,7 +8,10 @@ import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.os.ProgramRunner;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -91,14 +94,37 @@ class PauseIT {
   }
 
   @Test
-  void aSwitchoverByHandIsKeptOnRequest() {
+  void aSwitchoverByHandIsKeptOnRequest() throws IOException {
     run(0, "pause");
+    String upstream =
+        cluster
+            .server(standby)
+            .sql(
+                "select current_setting('primary_conninfo') || ' port=' || current_setting('port')");
     pgCtl(primary, "stop");
     pgCtl(standby, "promote");
     commitAlone(standby);
     cluster.server(standby).sql("create table by_hand as select 7 as n");
+    Files.copy(
+        data(other).resolve("standby.signal"),
+        data(primary).resolve("standby.signal"),
+        StandardCopyOption.COPY_ATTRIBUTES);
+    pgCtl(primary, "start");
+    cluster
+        .server(primary)
+        .sql("alter system set primary_conninfo = $$" + upstream + "$$; select pg_reload_conf()");
+    await()
+        .atMost(RealCluster.SOON)
+        .until(
+            () -> cluster.server(primary).sql("select to_regclass('by_hand') is null").equals("f"));
 
-    assertThat(run(1, "resume")).contains("--primary " + standby);
+    assertThat(run(1, "resume"))
+        .contains("--primary " + standby)
+        .doesNotContain("--primary " + primary);
+    await()
+        .atMost(RealCluster.SOON)
+        .untilAsserted(() ->
+            assertThat(run(0, "status")).contains("writes fail").doesNotContain("agent silent"));
     run(0, "resume", "--primary", standby.name());
     assertThat(CLUSTER.awaitSteady().getPrimary()).isEqualTo(standby.name());
     assertThat(run(0, "explain")).contains("promoted by hand");
@@ -129,6 +155,7 @@ class PauseIT {
     assertThat(cluster.server(next).sql("show synchronous_standby_names"))
         .doesNotContain(primary.name());
     assertThat(run(1, "pause", "--node", next.name())).contains("writes would stop");
+    run(0, "restart", "--node", next.name(), "--in-place", "--yes");
     pgCtl(primary, "stop");
     assertThat(run(0, "status")).contains(primary + " is paused");
 
