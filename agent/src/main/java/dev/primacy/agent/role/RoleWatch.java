@@ -65,6 +65,7 @@ public final class RoleWatch implements AutoCloseable {
   private Role role = Role.UNKNOWN;
   private Role lastRun = Role.UNKNOWN;
   private boolean isDue;
+  private boolean beganEmpty;
 
   public RoleWatch(ClusterId cluster, NodeId node, Optional<RoleChangeCommand> command) {
     this.cluster = cluster;
@@ -75,6 +76,7 @@ public final class RoleWatch implements AutoCloseable {
   /** Takes the agent's newest report. */
   public synchronized void reported(AgentReport newest) {
     report = Optional.of(newest);
+    beganEmpty |= !newest.memory().enrolled() && newest.server() instanceof ObservedServer.Absent;
     changeTo(roleIn(newest));
   }
 
@@ -139,7 +141,9 @@ public final class RoleWatch implements AutoCloseable {
               // A paused agent writes no new marker after a restart by hand.
               && (primary.marker().equals(now.promised()) || now.memory().isPaused()) ->
           Role.PRIMARY;
-      case ObservedServer.Standby _ -> Role.STANDBY;
+      case ObservedServer.Standby standby when !standby.isDetached() -> Role.STANDBY;
+      // Each server starts without an upstream, also one whose data have diverged.
+      case ObservedServer.Standby _ -> role == Role.PRIMARY ? Role.STOPPED : role;
       case ObservedServer.Down _, ObservedServer.Absent _ -> Role.STOPPED;
       // A slow server keeps its role. But a replaced primary loses it, even if it hangs and cannot
       // be stopped.
@@ -149,7 +153,8 @@ public final class RoleWatch implements AutoCloseable {
   }
 
   private void changeTo(Role next) {
-    if (next != role) {
+    boolean hasNeverServed = beganEmpty && role == Role.UNKNOWN;
+    if (next != role && !(next == Role.STOPPED && hasNeverServed)) {
       role = next;
       if (command.isPresent()) {
         schedule();

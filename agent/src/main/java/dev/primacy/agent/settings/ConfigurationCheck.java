@@ -10,7 +10,9 @@ import dev.primacy.postgres.config.ParameterCheck;
 import dev.primacy.postgres.config.ServerTlsSettings;
 import dev.primacy.postgres.config.TrialStart;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -71,15 +73,34 @@ public record ConfigurationCheck(LocalInstance instance) {
             overriding.putIfAbsent(name, "agent.postgres.tls");
           }
         });
-    List<String> readAtStart = ParameterCheck.readAtStart(host.binDir());
+    SortedSet<String> needRestart = new TreeSet<>(ParameterCheck.readAtStart(host.binDir()));
+    needRestart.add(FULL_PAGES);
+    needRestart.retainAll(changed);
+    if (!needRestart.isEmpty()) {
+      runningValues().stream()
+          .filter(after.entrySet()::contains)
+          .forEach(same -> needRestart.remove(same.getKey()));
+    }
     for (String name : changed) {
       if (overriding.containsKey(name)) {
         answer.addOverridden("%s is overridden by %s".formatted(name, overriding.get(name)));
-      } else if (readAtStart.contains(name) || name.equals(FULL_PAGES)) {
+      } else if (needRestart.contains(name)) {
         answer.addNeedsRestart(name);
       }
     }
     return answer;
+  }
+
+  /** Returns the parameters as SHOW prints them; none if the server does not answer at once. */
+  private List<Map.Entry<String, String>> runningValues() {
+    try (SuperuserSession session =
+        SuperuserSession.open(instance.config(), instance.config().times().observation())) {
+      return session.query(
+          "select name, coalesce(current_setting(name), '') from pg_settings",
+          row -> Map.entry(row.getString(1), row.getString(2)));
+    } catch (SQLException e) {
+      return List.of();
+    }
   }
 
   private Map<String, String> parameters(ClusterConfiguration configuration) {

@@ -130,7 +130,9 @@ public final class ReceivedConfiguration implements AutoCloseable {
     if (found.isEmpty()) {
       usable = next;
       unsaved = true;
-      LOGGER.info("this node uses version {} of the cluster's configuration", next.version());
+      LOGGER.info(
+          "this node has received and checked version {} of the cluster's configuration",
+          next.version());
     } else if (!found.equals(problem)) {
       LOGGER.warn(
           "this node cannot use version {} of the cluster's configuration, and keeps its settings: {}",

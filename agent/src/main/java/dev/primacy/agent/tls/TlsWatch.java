@@ -10,6 +10,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.ServerTlsSettings;
 import dev.primacy.postgres.datadir.DataDirectory;
@@ -134,7 +135,7 @@ public final class TlsWatch implements AutoCloseable {
         found.addAll(checkNodes(config));
       }
     } catch (IOException e) {
-      found.add(problem("the files for PostgreSQL's TLS cannot be updated: " + e));
+      found.add(problem("the files for PostgreSQL's TLS cannot be updated: " + FailureText.of(e)));
     }
     found.stream()
         .filter(one -> !findings.contains(one))

@@ -30,7 +30,8 @@ final class RoleWatchTest {
 
   private static final Duration SOON = Duration.ofMinutes(1);
   private static final NodeId NODE = new NodeId("a");
-  private static final ObservedServer STANDBY = StandbyBuilder.aStandby().build();
+  private static final ObservedServer STANDBY =
+      StandbyBuilder.aStandby().streamingFrom("b", "a_1").build();
   private static final ObservedServer PRIMARY = PrimaryBuilder.aPrimary().marker(2).build();
 
   @TempDir private Path home;
@@ -60,6 +61,23 @@ final class RoleWatchTest {
             "on_role_change replica orders standby>standby a 2",
             "on_role_change primary orders standby>primary a 2",
             "on_stop stopped orders primary>stopped a 2");
+  }
+
+  @Test
+  void aServerThatFollowsNobodyIsNoReplicaYet() throws IOException {
+    sees(new ObservedServer.Down(false));
+    sees(StandbyBuilder.aStandby().build());
+    command("", SOON);
+    assertThat(awaitCalls(1)).containsExactly("on_stop stopped orders unknown>stopped a 2");
+  }
+
+  @Test
+  void aNewNodeHasNothingToStop() throws InterruptedException {
+    command("", SOON);
+    sees(new ObservedServer.Absent(), MemoryBuilder.aMemory().unenrolled());
+    sees(new ObservedServer.Down(false));
+    watch.hostShutsDown(); // waits for all runs
+    assertThat(home.resolve("calls")).doesNotExist();
   }
 
   @Test
@@ -111,12 +129,16 @@ final class RoleWatchTest {
   }
 
   private void sees(ObservedServer server) {
+    sees(server, MemoryBuilder.aMemory());
+  }
+
+  private void sees(ObservedServer server, MemoryBuilder memory) {
     watch.reported(
         new AgentReport(
             NODE,
             NodeSettings.at("a"),
             new Incarnation(1, 1),
-            MemoryBuilder.aMemory().accepted(2, 1, 1).build(),
+            memory.accepted(2, 1, 1).build(),
             FactsBuilder.facts(server).build(),
             new MonoTime(0)));
   }

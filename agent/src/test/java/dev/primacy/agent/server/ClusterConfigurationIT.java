@@ -115,7 +115,7 @@ class ClusterConfigurationIT {
         server.local.check(
             version(
                 2,
-                "work_mem=6MB;shared_buffers=20MB;wal_level=hot_standby;fsync=true;hot_standby=on;password_encryption=scram-sha-256;listen_addresses=localhost;include_dir=conf.d;logging_collector=on;port=%d;data_directory=%s/"
+                "work_mem=6MB;shared_buffers=20MB;wal_level=hot_standby;fsync=true;hot_standby=on;password_encryption=scram-sha-256;listen_addresses=localhost;include_dir=conf.d;logging_collector=on;max_files_per_process=1000;port=%d;data_directory=%s/"
                     .formatted(server.config.listen().port(), server.config.dataDir())));
 
     assertThat(checked.getProblem()).isEmpty();

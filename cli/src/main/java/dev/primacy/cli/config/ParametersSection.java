@@ -1,6 +1,7 @@
 package dev.primacy.cli.config;
 
 import dev.primacy.core.document.SpellingSuggestion;
+import dev.primacy.os.FailureText;
 import dev.primacy.postgres.OwnedParameters;
 import dev.primacy.postgres.config.ParameterCheck;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -68,7 +69,10 @@ final class ParametersSection {
       }
     } catch (IOException e) {
       findings.add(
-          section.place(), "", "PostgreSQL cannot check its parameters: " + e, "remove the cause");
+          section.place(),
+          "",
+          "PostgreSQL cannot check its parameters: " + FailureText.of(e),
+          "remove the cause");
     }
   }
 

@@ -74,11 +74,9 @@ public final class AgentCommand implements Runnable {
       }
       case HostConfiguration.Result.Bad<List<AgentSettings>>(
               List<ConfigurationProblem> problems) -> {
-        problems.forEach(problem -> LOGGER.warn("{}", problem));
-        LOGGER.warn(
-            "{} has mistakes (see above), so the agents keep their settings", config.file());
         String problem = "nothing of it applies, because of a mistake: " + problems.getFirst();
         agents.forEach(agent -> agent.refuseConfiguration(problem));
+        problems.stream().skip(1).forEach(other -> LOGGER.warn("another mistake: {}", other));
       }
     }
   }

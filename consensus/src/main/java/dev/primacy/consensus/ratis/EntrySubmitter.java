@@ -12,6 +12,7 @@ import dev.primacy.consensus.ratis.EntryResult.Result.Done;
 import dev.primacy.consensus.ratis.EntryResult.Result.Failed;
 import dev.primacy.consensus.ratis.EntryResult.Result.Outdated;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.os.FailureText;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -144,13 +145,13 @@ final class EntrySubmitter implements AutoCloseable {
             ? failure.getCause()
             : failure;
     if (submission.hasEntered()) {
-      return new Unknown<>(cause.toString());
+      return new Unknown<>(FailureText.of(cause));
     }
     return switch (cause) {
       case NotLeaderException e -> new NotLeading<>(suggested(e));
       case LeaderNotReadyException _, LeaderSteppingDownException _ ->
           new NotLeading<>(Optional.empty());
-      default -> new Refused<>(cause.toString());
+      default -> new Refused<>(FailureText.of(cause));
     };
   }
 

@@ -1,5 +1,6 @@
 package dev.primacy.consensus.ratis;
 
+import dev.primacy.consensus.ElectionTimeout;
 import dev.primacy.consensus.GroupChangeResult;
 import dev.primacy.consensus.Member;
 import dev.primacy.core.id.ManagerId;
@@ -28,9 +29,9 @@ final class RaftGroupAdmin {
    * Ratis gives up on a new member after ten seconds of silence, but a long log takes longer to
    * copy.
    */
-  private static final long FOR_MEMBERS_SECONDS = 30;
+  private static final long FOR_MEMBERS_MILLIS = 30_000;
 
-  private static final long FOR_TRANSFER_SECONDS = 2;
+  private static final long FOR_TRANSFER_MILLIS = 2_000;
 
   /**
    * The longest time for which the leader takes no entries. A successful transfer needs a tenth of
@@ -42,10 +43,12 @@ final class RaftGroupAdmin {
   private final AtomicLong calls = new AtomicLong();
   private final RaftServer server;
   private final RaftGroupId group;
+  private final ElectionTimeout timeout;
 
-  RaftGroupAdmin(RaftServer server, RaftGroupId group) {
+  RaftGroupAdmin(RaftServer server, RaftGroupId group, ElectionTimeout timeout) {
     this.server = server;
     this.group = group;
+    this.timeout = timeout;
   }
 
   /**
@@ -69,8 +72,8 @@ final class RaftGroupAdmin {
               group,
               calls.incrementAndGet(),
               to.get(),
-              STEPPING_DOWN_MILLIS);
-      return within(FOR_TRANSFER_SECONDS, server.transferLeadershipAsync(request));
+              timeout.stretch(STEPPING_DOWN_MILLIS));
+      return within(timeout.stretch(FOR_TRANSFER_MILLIS), server.transferLeadershipAsync(request));
     } catch (IOException | RuntimeException e) {
       return failed(FailureText.of(e)); // Ratis also throws while it closes
     }
@@ -95,7 +98,7 @@ final class RaftGroupAdmin {
       List<RaftPeer> next = new ArrayList<>(current);
       next.removeIf(peer -> Member.manager(peer.getId()).equals(manager));
       newcomer.map(Member::peer).ifPresent(next::add);
-      return within(FOR_MEMBERS_SECONDS, server.setConfigurationAsync(request(current, next)));
+      return within(FOR_MEMBERS_MILLIS, server.setConfigurationAsync(request(current, next)));
     } catch (IOException | RuntimeException e) {
       return failed(FailureText.of(e)); // Ratis also throws while it closes
     }
@@ -121,19 +124,20 @@ final class RaftGroupAdmin {
 
   private static GroupChangeResult read(RaftClientReply reply, Throwable failure) {
     if (failure != null) {
-      return new GroupChangeResult.Failed(failure.toString());
+      return new GroupChangeResult.Failed(FailureText.of(failure));
     }
     return reply.isSuccess()
         ? new GroupChangeResult.Done()
-        : new GroupChangeResult.Failed(String.valueOf(reply.getException()));
+        : new GroupChangeResult.Failed(
+            Optional.ofNullable(reply.getException()).map(FailureText::of).orElse("refused"));
   }
 
   private static CompletionStage<GroupChangeResult> within(
-      long seconds, CompletableFuture<RaftClientReply> reply) {
+      long millis, CompletableFuture<RaftClientReply> reply) {
     return reply
         .handle(RaftGroupAdmin::read)
         .completeOnTimeout(
-            new GroupChangeResult.Failed("no answer in time"), seconds, TimeUnit.SECONDS)
+            new GroupChangeResult.Failed("no answer in time"), millis, TimeUnit.MILLISECONDS)
         .minimalCompletionStage();
   }
 

@@ -80,7 +80,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     server = build(directory, replicated, crashDetector, tls, timeout, hooks);
     submissions = new EntrySubmitter(server, directory.group().getGroupId(), events, timeout);
     confirmations = new LeadershipConfirmer(() -> submissions.submit(entries.confirmation()));
-    admin = new RaftGroupAdmin(server, directory.group().getGroupId());
+    admin = new RaftGroupAdmin(server, directory.group().getGroupId(), timeout);
   }
 
   /**

@@ -42,6 +42,7 @@ public final class ClusterEvents {
   private final Set<NodeId> down = new TreeSet<>();
   private Optional<ClusterState> told = Optional.empty();
   private MonoTime listensSince;
+  private MonoTime lastViewAt;
   private MonoTime nextViewDue;
   private MonoTime hadPrimaryAt;
   private boolean commitsWait;
@@ -54,6 +55,7 @@ public final class ClusterEvents {
     this.reasons = reasons;
     this.log = log;
     listensSince = now;
+    lastViewAt = now;
     nextViewDue = now;
     hadPrimaryAt = now;
   }
@@ -111,9 +113,13 @@ public final class ClusterEvents {
           warning(
               "this manager did not run for %s, probably because its host has stalled"
                   .formatted(Amounts.millis(view.now().millisSince(nextViewDue)))));
-      listensSince = view.now();
       hadPrimaryAt = view.now();
     }
+    // A stall may be too short for that warning, or lie in the time in which no view was due.
+    if (lasts(nextViewDue, LASTING_SUSPICION, view) || lasts(lastViewAt, LASTING, view)) {
+      listensSince = view.now();
+    }
+    lastViewAt = view.now();
     nextViewDue = view.calmUntil().isBefore(view.now()) ? view.now() : view.calmUntil();
   }
 

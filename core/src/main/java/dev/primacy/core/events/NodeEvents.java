@@ -32,6 +32,7 @@ public final class NodeEvents {
   private MonoTime stepSince = new MonoTime(0);
   private boolean isExpectedToRun;
   private boolean hasToldOfWaiting;
+  private Optional<LogLine> serverState = Optional.empty();
 
   public NodeEvents(Consumer<LogLine> log) {
     this.log = log;
@@ -50,6 +51,7 @@ public final class NodeEvents {
                       ? " is paused, so its agent only observes PostgreSQL"
                       : " is no longer paused")));
     }
+    changesInPause(report);
     last = Optional.of(report);
     if (lastStep.filter(step::equals).isEmpty()) {
       lastStep = Optional.of(step);
@@ -118,6 +120,32 @@ public final class NodeEvents {
       told.clear();
       log.accept(info("the data of " + now.node() + " now match the primary's"));
     }
+  }
+
+  /** A paused agent takes no steps that would tell what happens to its server. */
+  private void changesInPause(AgentReport report) {
+    Optional<LogLine> state = serverState(report);
+    if (state.isPresent()) {
+      if (report.memory().isPaused() && serverState.isPresent() && !state.equals(serverState)) {
+        log.accept(state.get());
+      }
+      serverState = state;
+    }
+  }
+
+  private static Optional<LogLine> serverState(AgentReport report) {
+    String server = "PostgreSQL on the paused node " + report.node();
+    return switch (report.server()) {
+      case ObservedServer.Primary _ ->
+          Optional.of(
+              warning(
+                  server
+                      + " now runs as a primary; make sure that it is the only one: primacy resume --dry-run"));
+      case ObservedServer.Standby _ -> Optional.of(info(server + " now runs as a standby"));
+      case ObservedServer.Down _ -> Optional.of(info(server + " has stopped"));
+      case ObservedServer.Absent _, ObservedServer.Unusable _, ObservedServer.Unresponsive _ ->
+          Optional.empty();
+    };
   }
 
   private void once(LogLine line) {

@@ -108,6 +108,13 @@ final class LogTranscriptTest {
     assertThat(warnings()).singleElement().asString().startsWith("this manager did not run for");
   }
 
+  @Test
+  void aShortStallBlamesNoAgentEither() {
+    cluster.stall(Duration.ofSeconds(5));
+    cluster.run(10_000);
+    assertThat(warnings()).isEmpty();
+  }
+
   private List<String> warnings() {
     return cluster.journal().stream()
         .filter(logged -> logged.by().equals("m2") && logged.line().isWarning())

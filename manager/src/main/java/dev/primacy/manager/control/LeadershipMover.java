@@ -129,11 +129,11 @@ public final class LeadershipMover implements AutoCloseable {
   private static void say(ManagerId to, GroupChangeResult handover) {
     switch (handover) {
       case GroupChangeResult.Done() -> LOGGER.debug("{} is the Raft leader now", to);
-      case GroupChangeResult.Failed(String reason) ->
-          LOGGER.info(
-              "the Raft leadership did not move to {}, or not in time: {}; it is tried again later",
-              to,
-              reason);
+      case GroupChangeResult.Failed(String reason) -> {
+        LOGGER.info(
+            "the Raft leadership has not moved to {} yet; if needed, it is tried again", to);
+        LOGGER.debug("the transfer has failed: {}", reason);
+      }
     }
   }
 
