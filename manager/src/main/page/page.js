@@ -63,7 +63,8 @@ function lagChart(node) {
 function nodeCard(node) {
   const works = ['running', 'streaming'].includes(node.state) && !node.trouble;
   const role = words(node.role, 'ROLE');
-  return card(works ? 'good' : 'bad', `${node.name}: ${node.sync_standby && role === 'standby' ? 'synchronous ' : ''}${role}`,
+  const tone = node.agent_paused ? 'busy' : 'good';
+  return card(works ? tone : 'bad', `${node.name}: ${node.sync_standby && role === 'standby' ? 'synchronous ' : ''}${role}`,
     line(`${node.agent_paused ? 'paused, ' : ''}${node.state.replaceAll('_', ' ')}, ${node.address}`), role !== 'primary' && lagChart(node));
 }
 

@@ -153,7 +153,7 @@ final class CommandFactoryTest {
   void resumeSaysHowManyFailoversWereCountedAndMayBeRepeated() {
     assertThat(run("resume", "orders")).isZero();
     assertThat(manager.lastRequest()).isEqualTo("cluster: \"orders\"");
-    assertThat(run("resume")).isZero();
+    assertThat(run("resume", "--yes")).isZero();
     assertThat(out())
         .isEqualTo(
             """

@@ -89,7 +89,7 @@ public final class PauseCommand extends FormattedCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    String name = cluster.nameFrom(managers);
+    String name = cluster.nameOrNodeHint(managers);
     PauseRequest request =
         PauseRequest.newBuilder()
             .setCluster(name)

@@ -52,7 +52,7 @@ public final class ReloadCommand extends FormattedCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    String name = cluster.nameFrom(managers);
+    String name = cluster.nameOrNodeHint(managers);
     ReloadResponse answer =
         managers.change(
             o -> o.reload(ReloadRequest.newBuilder().setCluster(name).setNode(node).build()));
@@ -78,9 +78,13 @@ public final class ReloadCommand extends FormattedCommand {
   }
 
   private static Stream<String> lines(String cluster, NodeReload result) {
+    boolean isRefused =
+        result.getFindingsList().stream()
+            .anyMatch(f -> f.getCause().startsWith("nothing of it applies"));
+    String mistakes = isRefused ? "primacy.yaml was not reloaded" : "reloaded, with mistakes";
     String outcome =
         result.getProblem().isEmpty()
-            ? "reloaded" + (hasFailed(result) ? ", with mistakes" : "")
+            ? (hasFailed(result) ? mistakes : "reloaded")
             : "not reloaded: " + result.getProblem();
     return Stream.concat(
         Stream.of(result.getNode() + ": " + outcome),

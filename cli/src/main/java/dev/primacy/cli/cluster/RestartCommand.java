@@ -103,6 +103,12 @@ public final class RestartCommand extends RemoteCommand {
         stays
             ? ", and stop writes while the primary " + last.getName() + " restarts"
             : ", and move the primary to another node";
+    nodes.stream()
+        .filter(next -> commitsNeed(status, next.getName()))
+        .forEach(next ->
+            context.say(
+                "warning: commits wait while %s restarts, because too few other standbys acknowledge them"
+                    .formatted(next.getName())));
     ConfirmationPrompt.ask(
         context,
         yes,
@@ -119,6 +125,16 @@ public final class RestartCommand extends RemoteCommand {
                     Set.of(
                         SERVER_FINDING_KIND_RESTART_PENDING, SERVER_FINDING_KIND_RAISED_TO_START))
                 .forEach(context::say));
+  }
+
+  private static boolean commitsNeed(ClusterStatus status, String standby) {
+    List<String> synchronous = status.getDurability().getSyncStandbysList();
+    long others =
+        status.getNodesList().stream()
+            .filter(n -> n.getState().equals("streaming") && !n.getName().equals(standby))
+            .filter(n -> synchronous.contains(n.getName()))
+            .count();
+    return synchronous.contains(standby) && others < status.getDurability().getRequired();
   }
 
   private void restart(NodeRestart restart, List<String> steps) {

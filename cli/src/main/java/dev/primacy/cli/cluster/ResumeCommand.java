@@ -63,6 +63,9 @@ public final class ResumeCommand extends FormattedCommand {
       description = "How long to wait until the agents work again. Default: ${DEFAULT-VALUE}.")
   private int wait;
 
+  @Option(names = "--yes", description = "Has no effect: this command never asks.")
+  boolean yes;
+
   ResumeCommand(CommandContext context) {
     super(context);
   }
@@ -76,7 +79,7 @@ public final class ResumeCommand extends FormattedCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    String name = cluster.nameFrom(managers);
+    String name = cluster.nameOrNodeHint(managers);
     ResumeRequest request =
         ResumeRequest.newBuilder()
             .setCluster(name)

@@ -1,5 +1,6 @@
 package dev.primacy.cli.command;
 
+import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.cli.config.ClientFile;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.cli.terminal.TerminalCapabilities;
@@ -270,6 +271,28 @@ public final class RemoteOptions {
     /** Returns the name, or else that of the only cluster. */
     public String nameFrom(ManagerClient managers) {
       return managers.cluster(name()).getCluster();
+    }
+
+    /** Like {@link #nameFrom}, but points to {@code --node} if the name is that of a node. */
+    public String nameOrNodeHint(ManagerClient managers) {
+      try {
+        return nameFrom(managers);
+      } catch (CommandFailure e) {
+        if (cluster != null && e.exit() == Exit.FAILED && isNode(managers)) {
+          throw new CommandFailure(
+              e.exit(), e.getMessage() + "; for the node, type: --node " + cluster);
+        }
+        throw e;
+      }
+    }
+
+    private boolean isNode(ManagerClient managers) {
+      return managers
+          .query(o -> o.status(StatusRequest.getDefaultInstance()))
+          .getClustersList()
+          .stream()
+          .flatMap(status -> status.getNodesList().stream())
+          .anyMatch(node -> node.getName().equals(cluster));
     }
   }
 

@@ -21,13 +21,15 @@ record AppliedVersion(ManagerClient managers, String cluster, long version) {
   private static final Duration LIMIT = Duration.ofSeconds(20);
   private static final long SILENT_MILLIS = 3000;
 
-  /** Returns a line for each node that does not use the version. */
-  List<String> await() {
+  /** Returns a line for each node that does not use the version, unless a note says it is away. */
+  List<String> await(List<String> notes) {
     try {
       ClusterStatus status =
           new AwaitedStatus(managers, cluster, LIMIT)
               .until(now -> now.getNodesList().stream().noneMatch(this::isExpected));
       return status.getNodesList().stream()
+          .filter(node ->
+              notes.stream().noneMatch(n -> n.startsWith(node.getName() + " does not answer")))
           .flatMap(node ->
               ServerFindingText.of(
                   status,

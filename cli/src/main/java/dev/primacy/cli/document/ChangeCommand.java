@@ -70,9 +70,11 @@ abstract class ChangeCommand extends FormattedCommand {
       request.setIfVersion(checked.getVersion());
     }
     ChangeConfigurationResponse made = send(managers, request.build());
-    List<String> late = new AppliedVersion(managers, made.getCluster(), made.getVersion()).await();
-    late.forEach(context::say);
+    List<String> late =
+        new AppliedVersion(managers, made.getCluster(), made.getVersion())
+            .await(made.getNotesList());
     report(made, asks ? List.of() : description(made));
+    late.forEach(context::say);
   }
 
   private static ChangeConfigurationResponse send(

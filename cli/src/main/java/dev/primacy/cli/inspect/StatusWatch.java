@@ -3,6 +3,7 @@ package dev.primacy.cli.inspect;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.output.Format;
+import dev.primacy.cli.output.HistoryText;
 import dev.primacy.cli.output.StatusText;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
@@ -11,16 +12,12 @@ import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.WallClock;
 import java.time.Duration;
 import java.time.ZoneId;
-import java.time.format.DateTimeFormatter;
-import java.util.Locale;
 import java.util.function.Supplier;
 
 /** Shows the status again and again: in place on a terminal, and one after the other in a pipe. */
 record StatusWatch(CommandContext context, Format format, TerminalCapabilities style) {
 
   private static final String CLEAR_SCREEN = "\033[H\033[J";
-  private static final DateTimeFormatter TIME =
-      DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss xxx", Locale.ROOT);
 
   /** Runs until nobody reads the output. */
   void run(Supplier<StatusResponse> question, Duration pause) {
@@ -57,7 +54,7 @@ record StatusWatch(CommandContext context, Format format, TerminalCapabilities s
   }
 
   private void show(String text) {
-    String time = TIME.format(WallClock.now().atZone(ZoneId.systemDefault()));
+    String time = HistoryText.TIME.format(WallClock.now().atZone(ZoneId.systemDefault()));
     context
         .out()
         .println(

@@ -5,15 +5,12 @@ import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Pause;
 import dev.primacy.os.WallClock;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Says what is paused, by whom and until when, and which agents do not know it yet. */
 public final class PauseText {
-  private static final DateTimeFormatter TIME =
-      DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss 'UTC'").withZone(ZoneOffset.UTC);
 
   private PauseText() {}
 
@@ -74,6 +71,6 @@ public final class PauseText {
   }
 
   private static String time(long millis) {
-    return TIME.format(Instant.ofEpochMilli(millis));
+    return HistoryText.TIME.format(Instant.ofEpochMilli(millis).atZone(ZoneId.systemDefault()));
   }
 }

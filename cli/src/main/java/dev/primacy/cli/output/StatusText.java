@@ -262,6 +262,9 @@ public final class StatusText {
       if (node.getRole() == Role.ROLE_PRIMARY && cluster.hasCommitWait()) {
         return Cell.of(StalledCommitsText.SHORT, Tone.BAD);
       }
+      if (TakeoverText.isUnexpectedPrimary(node)) {
+        return Cell.of(NEEDS_ATTENTION, Tone.BAD);
+      }
       if (node.getState().equals("catching_up")) {
         return Cell.of("behind", Tone.UNSETTLED);
       }

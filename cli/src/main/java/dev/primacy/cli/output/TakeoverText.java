@@ -10,7 +10,9 @@ import dev.primacy.api.v1.PreflightWarningKind;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.TakeoverObstacle;
+import dev.primacy.api.v1.Verdict;
 import java.util.Optional;
+import java.util.Set;
 
 /** Tells operators which standbys could replace the primary now, and why the others could not. */
 final class TakeoverText {
@@ -78,11 +80,29 @@ final class TakeoverText {
       case FAILOVER_BLOCKER_EXCLUDED_NODE_AHEAD ->
           "only a standby with promotion: must_not holds all WAL";
       case FAILOVER_BLOCKER_TOO_FEW_TO_ACKNOWLEDGE ->
-          "too few standbys would be left to acknowledge the commits of a new primary; start or"
-              + " add a standby with acknowledge: true";
+          "too few standbys would be left to acknowledge the commits of a new primary; "
+              + moreStandbys(cluster);
       case FAILOVER_BLOCKER_NO_CANDIDATE, FAILOVER_BLOCKER_UNSPECIFIED, UNRECOGNIZED ->
           "no standby can take over";
     };
+  }
+
+  private static String moreStandbys(ClusterStatus cluster) {
+    if (cluster.getPausesCount() > 0) {
+      return "end the pause: " + PauseText.resume(cluster.getName(), cluster.getPauses(0));
+    }
+    for (NodeStatus node : cluster.getNodesList()) {
+      if (node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_BEING_REBUILT
+          || Set.of("rebuilding", "catching_up").contains(node.getState())) {
+        return "wait until %s streams".formatted(node.getName());
+      }
+    }
+    return "start or add a standby with acknowledge: true"
+        + (cluster.getDurability().getRequired() > 1 ? ", or lower synchronous.standbys" : "");
+  }
+
+  static boolean isUnexpectedPrimary(NodeStatus node) {
+    return node.getState().equals("unexpected_primary");
   }
 
   /** Returns why a standby could not take over; empty if it could, or was never meant to. */
@@ -111,10 +131,21 @@ final class TakeoverText {
   }
 
   private static String reason(ClusterStatus cluster, NodeStatus node) {
+    if (isUnexpectedPrimary(node)) {
+      return "it runs as a primary, although the managers chose %s; see: primacy %s"
+          .formatted(
+              cluster.getPrimary(),
+              PauseText.isPaused(cluster)
+                  ? "resume " + cluster.getName() + " --dry-run"
+                  : "explain " + cluster.getName());
+    }
     return switch (node.getTakeoverObstacle()) {
       case TAKEOVER_OBSTACLE_PAUSED -> "paused";
       case TAKEOVER_OBSTACLE_AGENT_SILENT ->
-          "its agent is silent; start it on its host: systemctl start primacy-agent";
+          node.getVerdict() == Verdict.VERDICT_SUSPECTED
+                  || node.getVerdict() == Verdict.VERDICT_UNREACHABLE
+              ? "its agent is silent, and its host may be down or cut off; if the host runs: systemctl start primacy-agent"
+              : "its agent is silent; start it on its host: systemctl start primacy-agent";
       case TAKEOVER_OBSTACLE_BEING_REBUILT ->
           node.getTrouble().isEmpty()
               ? "its data is being replaced; wait until that is done"

@@ -38,4 +38,10 @@ final class RestartCommandTest extends CommandFixture {
     assertThat(err()).contains("no node 'n9' in orders; known: n1 n2 n3");
     assertThat(manager.restarted()).isEmpty();
   }
+
+  @Test
+  void warnsIfCommitsNeedTheStandby() {
+    assertThat(run("restart", "--rolling", "--yes")).isZero();
+    assertThat(err()).contains("commits wait while n1 restarts").doesNotContain("while n3");
+  }
 }

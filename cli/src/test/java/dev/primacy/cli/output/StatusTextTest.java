@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.api.v1.Absence;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.ExplainResponse;
+import dev.primacy.api.v1.FailoverBlocker;
 import dev.primacy.api.v1.FailoverBudget;
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.MissingSyncStandby;
 import dev.primacy.api.v1.NoActionReason;
+import dev.primacy.api.v1.Pause;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.RebuildReason;
 import dev.primacy.api.v1.ServerFinding;
@@ -330,5 +332,35 @@ final class StatusTextTest {
 
   private static List<String> lines(String text) {
     return text.lines().toList();
+  }
+
+  @Test
+  void aNodePromotedByHandRunsAndASilentHostMayBeDown() {
+    ClusterStatus.Builder cluster =
+        Answers.cluster().toBuilder().addPauses(Pause.getDefaultInstance());
+    cluster
+        .getNodesBuilder(0)
+        .setState("unexpected_primary")
+        .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_SERVER_NOT_RUNNING);
+    cluster
+        .getNodesBuilder(2)
+        .setVerdict(Verdict.VERDICT_SUSPECTED)
+        .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_AGENT_SILENT);
+    assertThat(String.join("\n", StatusText.of(cluster.build(), TerminalCapabilities.PLAIN)))
+        .contains("it runs as a primary", "resume orders --dry-run", "its host may be down")
+        .doesNotContain("not running");
+  }
+
+  @Test
+  void theAdviceFitsTheReasonForTooFewStandbys() {
+    ClusterStatus.Builder cluster =
+        Answers.cluster().toBuilder()
+            .setFailoverBlocker(FailoverBlocker.FAILOVER_BLOCKER_TOO_FEW_TO_ACKNOWLEDGE);
+    cluster.getDurabilityBuilder().setRequired(2);
+    assertThat(TakeoverText.ofImpossible(cluster.build())).endsWith("lower synchronous.standbys");
+    cluster.getNodesBuilder(2).setState("rebuilding");
+    assertThat(TakeoverText.ofImpossible(cluster.build())).endsWith("wait until n3 streams");
+    cluster.addPausesBuilder().setNode("n3");
+    assertThat(TakeoverText.ofImpossible(cluster.build())).endsWith("resume orders --node n3");
   }
 }

@@ -88,7 +88,7 @@ public final class PauseExpiry implements AutoCloseable {
               .setAtMillis(WallClock.millis())
               .setCluster(state.id().name())
               .setBy("the managers")
-              .setRequest("Resume " + subject)
+              .setRequest("resume " + subject)
               .setAnswer("the pause had run out")
               .build());
     }

@@ -33,7 +33,7 @@ public final class AuditQueue implements AutoCloseable {
     if (!waiting.offer(request)) {
       LOGGER.warn(
           "too many requests wait for a leader, so the history will lack: {}",
-          RequestAudit.inWords(request.getRequest()));
+          request.getRequest());
     }
   }
 

@@ -66,9 +66,9 @@ public final class CallerCheck implements ServerInterceptor {
       return refuse(
           call,
           isForOperators
-              ? ("nothing was done: %s needs an operator's certificate, and this is that of %s. Use sudo on a host that has"
+              ? ("nothing was done: this command needs an operator's certificate, and was given that of %s. Use sudo on a host that has"
                       + " /etc/primacy/operator, or give yours with --certificates DIR")
-                  .formatted(call.getMethodDescriptor().getBareMethodName(), caller)
+                  .formatted(caller)
               : "%s may not call %s".formatted(caller, method));
     }
     String name = caller.name() + " at " + host(call);

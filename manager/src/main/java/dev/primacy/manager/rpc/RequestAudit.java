@@ -1,10 +1,12 @@
 package dev.primacy.manager.rpc;
 
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ChangeConfigurationRequest;
 import dev.primacy.api.v1.RequestRecord;
+import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.os.WallClock;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -17,7 +19,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +36,8 @@ final class RequestAudit implements ServerInterceptor {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(RequestAudit.class);
   private static final int LONGEST_TEXT = 2000;
-  private static final Pattern NAME = Pattern.compile("^[A-Z]\\w+| \\w+=|\\b[A-Z]+(_[A-Z]+)+");
+  private static final Set<String> UNRECORDED =
+      Set.of("cluster", "requested_by", "incarnation", "if_version");
   private static final String UNKNOWN = "outcome unknown: ";
 
   private final Consumer<RequestRecord> history;
@@ -90,8 +92,11 @@ final class RequestAudit implements ServerInterceptor {
       isForHistory = !isDryRun(request);
       record.setCluster(brief(field(request, "cluster").orElse("").toString()));
       record.setRequest(
-          brief(getMethodDescriptor().getBareMethodName() + arguments(request) + keys(request)));
-      log().log("{} requests: {}", record.getBy(), inWords(record.getRequest()));
+          brief(
+              inWords(getMethodDescriptor().getFullMethodName().replaceFirst(".*/", ""))
+                  + arguments(request)
+                  + keys(request)));
+      log().log("{} requests: {}", record.getBy(), record.getRequest());
     }
 
     @Override
@@ -125,10 +130,8 @@ final class RequestAudit implements ServerInterceptor {
           .log(
               "the request of {} ({}) has ended: {}",
               record.getBy(),
-              inWords(record.getRequest()),
-              record.getAnswer().startsWith("answered")
-                  ? inWords(record.getAnswer())
-                  : record.getAnswer());
+              record.getRequest(),
+              record.getAnswer());
       if (isForHistory) {
         history.accept(record.build());
       }
@@ -139,7 +142,7 @@ final class RequestAudit implements ServerInterceptor {
   private static String keys(Message request) {
     return request instanceof ChangeConfigurationRequest change && !change.getReplaceAll()
         ? change.getSettingsList().stream()
-            .map(s -> " " + s.getKey())
+            .map(s -> ", " + s.getKey())
             .distinct()
             .collect(Collectors.joining())
         : "";
@@ -149,17 +152,15 @@ final class RequestAudit implements ServerInterceptor {
     return field(request, "dry_run").orElse(false).equals(true);
   }
 
-  /** Turns "RemoveNode node=pg3" into "remove node, node pg3". */
-  static String inWords(String recorded) {
-    return NAME.matcher(recorded)
-        .replaceAll(name ->
-            name.group()
-                .replace(" ", ", ")
-                .replaceAll("(?<=[a-z])(?=[A-Z])|[_=]", " ")
-                .toLowerCase(Locale.ROOT));
+  /** Turns "RemoveNode" into "remove node", and "in_place" into "in place". */
+  private static String inWords(String name) {
+    return name.replaceAll("(?<=[a-z])(?=[A-Z])|_", " ").toLowerCase(Locale.ROOT);
   }
 
-  private static String outcome(Message answer) {
+  static String outcome(Message answer) {
+    if (answer.equals(RestartServerResponse.getDefaultInstance())) {
+      return "accepted"; // a standby restarts without an operation
+    }
     return field(answer, "operation")
         .map(number -> number.equals(0L) ? "nothing was begun" : "begun as operation " + number)
         .or(() -> field(answer, "summary").map(Object::toString))
@@ -171,13 +172,20 @@ final class RequestAudit implements ServerInterceptor {
         .map(message::getField);
   }
 
-  /** Returns the plain fields that are set, except those that the record has anyway. */
-  private static String arguments(Message message) {
+  /** Returns the plain fields that are set, except those that tell an operator nothing new. */
+  static String arguments(Message message) {
     return message.getAllFields().entrySet().stream()
         .filter(field -> field.getKey().getType() != FieldDescriptor.Type.MESSAGE)
-        .filter(field -> !Set.of("cluster", "requested_by").contains(field.getKey().getName()))
-        .map(field -> " " + field.getKey().getName() + "=" + field.getValue())
+        .filter(field -> !UNRECORDED.contains(field.getKey().getName()))
+        .map(field -> ", " + inWords(field.getKey().getName()) + value(field.getValue()))
         .collect(Collectors.joining());
+  }
+
+  private static String value(Object value) {
+    if (value instanceof EnumValueDescriptor constant) {
+      return " " + inWords(constant.getName());
+    }
+    return value.equals(true) ? "" : " " + value;
   }
 
   private static String brief(String text) {

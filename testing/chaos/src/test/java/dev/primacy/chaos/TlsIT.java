@@ -212,8 +212,8 @@ class TlsIT {
         .atMost(RealCluster.SOON)
         .untilAsserted(() ->
             assertThat(String.join("\n", Run.of(cluster, "history").out()))
-                .containsPattern("operator local at 127.0.0.1 +CreateCluster.* created")
-                .containsPattern("RemoveNode node=n. +refused: .* it is the primary"));
+                .containsPattern("operator local at 127.0.0.1 +create cluster.* created")
+                .containsPattern("remove node, node n. +refused: .* it is the primary"));
   }
 
   @Test
