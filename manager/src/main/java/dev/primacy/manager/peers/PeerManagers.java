@@ -39,7 +39,9 @@ import java.util.concurrent.TimeUnit;
 /** Connects this manager to the other managers, and makes its calls to them. */
 public final class PeerManagers implements AutoCloseable {
 
-  private static final long PING_MILLIS = 300;
+  private static final long SHORTEST_PING_MILLIS = 300;
+  // A status waits this long for a silent manager.
+  private static final long LONGEST_PING_MILLIS = 1_000;
   private static final long START_MILLIS = 5_000;
   private static final long FORWARD_MILLIS = 15_000;
   private static final long JOIN_MILLIS = 10_000;
@@ -48,6 +50,7 @@ public final class PeerManagers implements AutoCloseable {
   private static final int SILENCE_MILLIS = 3_000;
 
   private final ManagerId self;
+  private final long pingMillis;
   private final ChannelCredentials credentials;
   private final OtherManagers configured;
 
@@ -61,6 +64,9 @@ public final class PeerManagers implements AutoCloseable {
 
   public PeerManagers(ManagerSettings settings) {
     self = settings.id();
+    pingMillis =
+        Math.clamp(
+            settings.electionTimeout().toMillis() / 3, SHORTEST_PING_MILLIS, LONGEST_PING_MILLIS);
     credentials = ConnectionSecurity.toManager(settings.tls());
     configured = OtherManagers.configured(settings);
     others = configured;
@@ -118,7 +124,7 @@ public final class PeerManagers implements AutoCloseable {
 
   /**
    * Asks all other managers for their status. Empty for a manager that does not answer within a
-   * third of a second.
+   * third of a second, or up to a second if the election timeout is set for slow hosts.
    */
   public SortedMap<ManagerId, Optional<PingResponse>> ping() {
     return ping(0);
@@ -212,7 +218,7 @@ public final class PeerManagers implements AutoCloseable {
       channel.resetConnectBackoff();
       return Optional.of(
           ManagerServiceGrpc.newBlockingStub(channel)
-              .withDeadlineAfter(PING_MILLIS, TimeUnit.MILLISECONDS)
+              .withDeadlineAfter(pingMillis, TimeUnit.MILLISECONDS)
               .ping(PingRequest.newBuilder().setFrom(self.name()).setInstance(instance).build()));
     } catch (StatusRuntimeException e) {
       return Optional.empty();
