@@ -9,7 +9,10 @@ import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Says what is paused, by whom and until when, and which agents do not know it yet. */
+/**
+ * Describes the pauses of a cluster and of its nodes. The text names the operator, the end of the
+ * pause, and the agents that have not confirmed it.
+ */
 public final class PauseText {
 
   private PauseText() {}
