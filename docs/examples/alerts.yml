@@ -21,6 +21,12 @@ groups:
         annotations:
           summary: "the managers have no leader: there is no automatic failover"
 
+      - alert: PrimacyControllerFailed
+        expr: max by (cluster) (primacy_controller_failed) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "a bug has interrupted a manager's work for {{ $labels.cluster }}: a failover may not work"
+
       - alert: PrimacyCommitsWait
         expr: >-
           max by (cluster) (primacy_cluster_commit_wait_seconds) > 0

@@ -11,10 +11,10 @@ import java.util.List;
  * Finds what a new cluster still lacks to be ready. It is ready when the primary runs, all standbys
  * stream, and the intended durability rule is active.
  */
-record ClusterReadinessCheck(int nodes, boolean isAsync) {
+public record ClusterReadinessCheck(int nodes, boolean isAsync) {
 
   /** Returns what is still missing, in words; empty if the cluster is ready. */
-  List<String> missing(List<ClusterStatus> clusters) {
+  public List<String> missing(List<ClusterStatus> clusters) {
     return clusters.isEmpty() ? List.of("no cluster yet") : missing(clusters.getFirst());
   }
 
@@ -22,6 +22,9 @@ record ClusterReadinessCheck(int nodes, boolean isAsync) {
     List<String> missing = new ArrayList<>();
     if (cluster.getPhase() != Phase.PHASE_STEADY) {
       missing.add("no confirmed primary");
+    }
+    if (!cluster.getControllerFault().isEmpty()) {
+      missing.add("a bug in the manager: " + cluster.getControllerFault());
     }
     if (cluster.hasCommitWait()) {
       missing.add("commits wait for standbys");

@@ -146,7 +146,7 @@ public final class ManagerClient implements AutoCloseable {
   }
 
   private StatusResponse status(ManagedChannel channel) {
-    return operators(channel).status(StatusRequest.getDefaultInstance());
+    return operators(channel).status(StatusRequest.newBuilder().setManagersOnly(true).build());
   }
 
   private Optional<Address> leading() {

@@ -78,6 +78,13 @@ public enum ManagerMetric implements Metric {
       "The time between two reports of a running primary's agent, as they reach this manager on"
           + " one connection. Up to 0.3 s is usual. After 0.6 s, the manager suspects the"
           + " primary."),
+  CONTROLLER_FAILED(
+      "primacy_controller_failed",
+      GAUGE,
+      EVERY_MANAGER,
+      "1 if a bug has interrupted this manager's work for the cluster in the last 5 minutes;"
+          + " otherwise absent. The work starts again by itself.",
+      "cluster"),
   SUBSCRIBERS(
       "primacy_subscribers",
       GAUGE,

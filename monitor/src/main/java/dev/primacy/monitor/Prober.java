@@ -14,16 +14,18 @@ import java.util.function.Consumer;
 /**
  * Probes servers over new connections for a manager, each in its own virtual thread. It limits the
  * number of probes, so that thousands of suspected nodes do not cause an overload. Each server has
- * at most one probe at a time.
+ * at most one probe at a time. Beyond the limit, the servers take turns: otherwise those that stay
+ * down could keep all others from being probed, and so from their failovers.
  */
 public final class Prober {
 
-  private static final int MAX_CONCURRENT = 64;
+  // A silent server takes 0.8 s. So each of 1,000 gets a new result while the last one counts.
+  static final int MAX_CONCURRENT = 512;
 
   private final ManagerId observer;
   private final HostNames names = new HostNames();
   private final BiFunction<ConnectionProbe, Address, Optional<Answer>> probeOnce;
-  private final Semaphore permits = new Semaphore(MAX_CONCURRENT);
+  private final Semaphore permits = new Semaphore(MAX_CONCURRENT, true);
   private final ConcurrentHashMap<Address, Boolean> busy = new ConcurrentHashMap<>();
 
   public Prober(ManagerId observer) {
@@ -40,19 +42,16 @@ public final class Prober {
 
   /**
    * Begins a probe and passes its result to {@code result} later. Does nothing if this address is
-   * already being probed or too many probes are running.
+   * already being probed, or waits for its turn.
    */
   public void probe(Address address, ConnectionProbe limits, Consumer<ProbeResult> result) {
     if (busy.putIfAbsent(address, true) != null) {
       return;
     }
-    if (!permits.tryAcquire()) {
-      busy.remove(address);
-      return;
-    }
     Thread.ofVirtual()
         .name("probe")
         .start(() -> {
+          permits.acquireUninterruptibly();
           try {
             names
                 .last(address)

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -27,6 +28,30 @@ class ProberTest {
     await().until(() -> seen.size() == 1);
     assertThat(seen.getFirst().observer()).isEqualTo(M1);
     assertThat(seen.getFirst().answer()).isEqualTo(Answer.REFUSED);
+  }
+
+  @Test
+  void aServerBeyondTheLimitGetsItsTurn() {
+    Semaphore ends = new Semaphore(0);
+    List<Address> begun = new CopyOnWriteArrayList<>();
+    Prober prober =
+        new Prober(
+            M1,
+            (_, address) -> {
+              begun.add(address);
+              ends.acquireUninterruptibly();
+              return Optional.of(Answer.MUTE);
+            });
+    for (int i = 0; i < Prober.MAX_CONCURRENT; i++) {
+      prober.probe(new Address("127.0.0.1", 1000 + i), ConnectionProbe.DEFAULT, _ -> {});
+    }
+    await().until(() -> begun.size() == Prober.MAX_CONCURRENT);
+    prober.probe(ONE, ConnectionProbe.DEFAULT, _ -> {});
+
+    ends.release();
+
+    await().until(() -> begun.contains(ONE));
+    ends.release(Prober.MAX_CONCURRENT);
   }
 
   @Test

@@ -73,6 +73,7 @@ public final class CheckText {
 
   private void check(ClusterStatus cluster) {
     String name = cluster.getName() + ": ";
+    ControllerFaultText.of(cluster).ifPresent(line -> problems.add(name + line));
     PauseText.of(cluster).forEach(line -> problems.add(name + line));
     ObservedText.warnings(cluster).forEach(line -> warnings.add(name + line));
     if (ObservedText.isObserved(cluster)) {

@@ -80,6 +80,8 @@ public final class StatusText {
     lines.add(head(cluster, managed));
     boolean isObserved = ObservedText.isObserved(cluster);
     lines.add("  " + (isObserved ? ObservedText.summary(cluster) : durability(cluster)));
+    ControllerFaultText.of(cluster)
+        .ifPresent(line -> lines.add("  " + style.paint(Tone.BAD, style.plain(line))));
     ObservedText.problems(cluster)
         .forEach(line -> lines.add("  " + style.paint(Tone.BAD, style.plain(line))));
     ObservedText.warnings(cluster)
@@ -182,6 +184,7 @@ public final class StatusText {
         EnumText.tone(cluster.getVerdict()) == Tone.UNSETTLED
             || FailoverDelayText.isDelayed(cluster.getFailoverBudget())
             || cluster.getNodesList().stream().anyMatch(StatusText::runsWithTrouble)
+            || ControllerFaultText.of(cluster).isPresent()
             || ArchiverText.hasProblem(cluster)
             || WriteGapText.isProblem(cluster)
             || BackupText.problem(cluster).isPresent()

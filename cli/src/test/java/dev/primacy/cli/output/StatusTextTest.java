@@ -92,6 +92,16 @@ final class StatusTextTest {
   }
 
   @Test
+  void aBugInTheManagerIsAProblemOfTheCluster() {
+    ClusterStatus cluster = Answers.cluster().toBuilder().setControllerFault("what it was").build();
+    assertThat(StatusText.of(cluster, TerminalCapabilities.PLAIN))
+        .contains("orders  epoch 2  needs attention  primary n2")
+        .anyMatch(line -> line.contains("(what it was)"));
+    assertThat(CheckText.of(StatusResponse.newBuilder().addClusters(cluster).build()).problems())
+        .anyMatch(line -> line.startsWith("orders: a bug") && line.contains("(what it was)"));
+  }
+
+  @Test
   void statusSaysWhatIsConfiguredButNotInForce() {
     ClusterStatus.Builder cluster = Answers.cluster().toBuilder();
     cluster.getPolicyBuilder().setRequired(2);

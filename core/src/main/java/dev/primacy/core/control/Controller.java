@@ -104,6 +104,12 @@ public final class Controller {
 
   /** Handles one input and returns the actions that follow from it. */
   public List<ControllerOutput> on(ControllerInput input, MonoTime now) {
+    take(input, now);
+    return next(now);
+  }
+
+  /** Handles one input, and leaves the actions to {@link #next}. */
+  public void take(ControllerInput input, MonoTime now) {
     switch (input) {
       case Reported(var report) -> observations.reported(report, state, now);
       case Connection(var node, var open, var duplicate) -> connection(node, open, duplicate);
@@ -120,7 +126,18 @@ public final class Controller {
       case ControllerInput.PoolersChanged(var pause) -> observations.poolers(pause);
       case Tick _ -> {}
     }
-    return next(now);
+  }
+
+  /**
+   * Returns a controller that replaces this one after a bug. Like that of a restarted manager, it
+   * has no observations. Like a new leader, it assumes that a lease was granted just now.
+   */
+  public Controller successor(
+      ClusterState committed, SortedMap<NodeId, NodeHighWaterMark> remembered, MonoTime now) {
+    Controller next = new Controller(committed, observations.managers(), remembered, safeguards);
+    next.lead(term, now);
+    next.proof.continueAfter(proof);
+    return next;
   }
 
   /**
@@ -155,7 +172,8 @@ public final class Controller {
     waiting = Optional.empty();
   }
 
-  private List<ControllerOutput> next(MonoTime now) {
+  /** Returns the actions that follow from all inputs so far. */
+  public List<ControllerOutput> next(MonoTime now) {
     List<ControllerOutput> outputs = new ArrayList<>();
     ClusterView view = view(now);
     observations.suspect(view.judgement(), now);

@@ -82,6 +82,10 @@ final class ManagerObservations {
     poolers = pause;
   }
 
+  int managers() {
+    return managers;
+  }
+
   void managers(int present) {
     managers = present;
   }

@@ -43,6 +43,14 @@ final class ReportsToConfirmedLeader {
   }
 
   /**
+   * Uses no ticket of {@code earlier} again. The answer to one of them may still arrive, and would
+   * confirm reports that came after its log entry.
+   */
+  void continueAfter(ReportsToConfirmedLeader earlier) {
+    ticket = earlier.ticket;
+  }
+
+  /**
    * Returns the next confirmation of leadership to request, if one is due.
    *
    * <p>It is due for a new incarnation of a node. It is also due if the node that needs a lease has

@@ -101,6 +101,29 @@ final class LeasesTest {
   }
 
   @Test
+  void theProofOfAFailedControllerGrantsNoLeaseOfItsSuccessor() {
+    on(new ControllerInput.LeadershipGained(7));
+    List<ControllerOutput> before = report(1000);
+    controller = controller.successor(cluster.state(), new TreeMap<>(), now);
+    List<ControllerOutput> after = report(2000);
+
+    assertThat(leases(proven(before))).isEmpty();
+    assertThat(leases(proven(after))).hasSize(1);
+  }
+
+  @Test
+  void aSuccessorWaitsForTheLeaseThatTheFailedControllerGranted() {
+    on(new ControllerInput.LeadershipGained(7));
+    now = now.plus(Duration.ofMinutes(1));
+    assertThat(leases(proven(report(1000)))).hasSize(1);
+    var ends = controller.view(now).leaseEnds();
+
+    controller = controller.successor(cluster.state(), new TreeMap<>(), now);
+
+    assertThat(controller.view(now).leaseEnds()).containsKey(A).isEqualTo(ends);
+  }
+
+  @Test
   void nobodyElseIsGrantedOne() {
     on(new ControllerInput.LeadershipGained(7));
     List<ControllerOutput> outputs = new ArrayList<>(proven(reportOf("b")));

@@ -48,6 +48,7 @@ import dev.primacy.wire.VerificationResults;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -101,7 +102,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   private final QuestionsToAgents<RecordCopy> records =
       new QuestionsToAgents<>(this::send, QuestionsToAgents.TIMEOUT);
   // Guarded by this; the newest stream of a node is the last of its list.
-  private final SortedMap<Key, List<AgentStream>> streams = new TreeMap<>();
+  private final Map<ClusterId, SortedMap<NodeId, List<AgentStream>>> streams = new HashMap<>();
   // Guarded by this. Like the last report, they outlast the stream that brought them.
   private final Map<ClusterId, Map<NodeId, ServerDetails>> details = new HashMap<>();
   private final AgentsOfLostClusters lost = new AgentsOfLostClusters();
@@ -172,10 +173,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
   /** Returns the nodes of a cluster whose agents have a stream here, even a silent one. */
   public synchronized SortedSet<NodeId> connected(ClusterId cluster) {
-    SortedSet<NodeId> nodes = new TreeSet<>();
-    streams.keySet().stream()
-        .filter(key -> key.cluster().equals(cluster))
-        .forEach(key -> nodes.add(key.node()));
+    SortedSet<NodeId> nodes = new TreeSet<>(streamsOf(cluster).keySet());
     for (var ofCluster : lost.clusters(cluster::equals).values()) {
       nodes.addAll(ofCluster);
     }
@@ -184,9 +182,8 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
   /** Returns the certificates of a cluster's agents. */
   public synchronized List<CertificateStatus> certificates(ClusterId cluster) {
-    return streams.entrySet().stream()
-        .filter(node -> node.getKey().cluster().equals(cluster))
-        .flatMap(node -> node.getValue().stream())
+    return streamsOf(cluster).values().stream()
+        .flatMap(List::stream)
         .flatMap(stream -> stream.certificate().stream())
         .toList();
   }
@@ -250,8 +247,16 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   }
 
   private synchronized @Nullable AgentStream newest(Key key) {
-    List<AgentStream> all = streams.get(key);
-    return all == null || all.isEmpty() ? lost.newest(key) : all.getLast();
+    List<AgentStream> all = streamsOf(key);
+    return all.isEmpty() ? lost.newest(key) : all.getLast();
+  }
+
+  private SortedMap<NodeId, List<AgentStream>> streamsOf(ClusterId cluster) {
+    return streams.getOrDefault(cluster, Collections.emptySortedMap());
+  }
+
+  private List<AgentStream> streamsOf(Key key) {
+    return streamsOf(key.cluster()).getOrDefault(key.node(), List.of());
   }
 
   /**
@@ -286,11 +291,12 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
    */
   public synchronized SortedMap<NodeId, AgentReport> heard(ClusterId cluster) {
     SortedMap<NodeId, AgentReport> heard = lost.heard(cluster);
-    streams.forEach((key, all) -> {
-      if (key.cluster().equals(cluster) && all.size() == 1) {
-        all.getFirst().latest().ifPresent(report -> heard.put(key.node(), report));
-      }
-    });
+    streamsOf(cluster)
+        .forEach((node, all) -> {
+          if (all.size() == 1) {
+            all.getFirst().latest().ifPresent(report -> heard.put(node, report));
+          }
+        });
     return heard;
   }
 
@@ -457,13 +463,16 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   }
 
   private Optional<AgentStream> other(AgentStream stream, Key key) {
-    return streams.getOrDefault(key, List.of()).stream()
+    return streamsOf(key).stream()
         .filter(s -> s != stream && s.instance() != stream.instance() && s.isLive())
         .findFirst();
   }
 
   private void open(AgentStream stream, Key key) {
-    List<AgentStream> all = streams.computeIfAbsent(key, _ -> new ArrayList<>());
+    List<AgentStream> all =
+        streams
+            .computeIfAbsent(key.cluster(), _ -> new TreeMap<>())
+            .computeIfAbsent(key.node(), _ -> new ArrayList<>());
     if (all.contains(stream)) {
       if (all.size() > 1) {
         post(key, all); // repeated: the control loop may not have known the cluster before
@@ -485,12 +494,12 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   }
 
   private void close(AgentStream stream, Key key) {
-    List<AgentStream> all = streams.getOrDefault(key, new ArrayList<>());
-    if (all.remove(stream)) {
+    List<AgentStream> all = streamsOf(key);
+    if (all.contains(stream)) {
+      all.remove(stream);
       tell(key, all);
-    }
-    if (all.isEmpty()) {
-      streams.remove(key);
+      streamsOf(key.cluster()).values().removeIf(List::isEmpty);
+      streams.remove(key.cluster(), Map.of());
     }
   }
 

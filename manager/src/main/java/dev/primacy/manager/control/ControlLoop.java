@@ -1,9 +1,9 @@
 package dev.primacy.manager.control;
 
 import dev.primacy.consensus.LogListener;
+import dev.primacy.consensus.RaftSettings;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.control.Controller;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.control.ControllerOutput;
 import dev.primacy.core.id.ClusterId;
@@ -14,14 +14,19 @@ import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SequencedMap;
+import java.util.Set;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -32,8 +37,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the controllers of all clusters in one thread. It takes inputs from a bounded queue, and
- * gives each to the controller of its cluster. Then it passes on the actions that the controller
- * asks for.
+ * gives each to the controller of its cluster. Then it passes on the actions that the controllers
+ * ask for.
+ *
+ * <p>All waiting inputs are taken before any controller decides. So a manager that falls behind
+ * decides less often, and never takes its own backlog for the silence of a primary.
  *
  * <p>Only this thread uses the controllers. Other threads add inputs to the queue and do not wait.
  */
@@ -45,8 +53,21 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   private static final long TICK_NANOS = 100_000_000L;
   private static final long MAX_IDLE_NANOS = 500_000_000L;
 
-  /** The state of one cluster after the last input. Any thread may read it. */
-  public record Snapshot(ClusterView view, Optional<NoActionReason> waiting) {}
+  // Far below what the Raft log accepts. Leases and operators need entries too.
+  static final int MAX_PROPOSALS = RaftSettings.PENDING_LIMIT / 2;
+
+  /**
+   * The state of one cluster after the last input. Any thread may read it.
+   *
+   * @param fault the exception that its controller threw in the last minutes, if any
+   */
+  public record Snapshot(
+      ClusterView view, Optional<NoActionReason> waiting, Optional<String> fault) {
+
+    public Snapshot(ClusterView view, Optional<NoActionReason> waiting) {
+      this(view, waiting, Optional.empty());
+    }
+  }
 
   private sealed interface Event {
     record ToCluster(ClusterId cluster, ControllerInput input) implements Event {}
@@ -72,7 +93,14 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   private final BlockingQueue<Event> inbox = new ArrayBlockingQueue<>(INBOX);
   private final ConcurrentSkipListMap<ClusterId, Snapshot> snapshots =
       new ConcurrentSkipListMap<>();
-  private final SortedMap<ClusterId, Controller> controllers = new TreeMap<>();
+  private final Map<ClusterId, SupervisedController> controllers = new LinkedHashMap<>();
+  // The clusters that have had an input in this iteration.
+  private final Set<ClusterId> touched = new LinkedHashSet<>();
+  // In the order in which they were made. A controller has at most one.
+  private final SequencedMap<ClusterId, ControllerOutput> waitingProposals = new LinkedHashMap<>();
+  private int proposalsUnderWay;
+  // When the inputs of this iteration had all arrived.
+  private MonoTime now = new MonoTime(System.nanoTime());
   private OptionalLong term = OptionalLong.empty();
   private int counted;
   private long lastTick = System.nanoTime();
@@ -117,14 +145,16 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
    * repeated. No other input is ever dropped: a controller might wait for it for ever.
    */
   public void post(ClusterId cluster, ControllerInput input) {
-    boolean isRepeated =
-        input instanceof ControllerInput.Reported
-            || input instanceof ControllerInput.Probed
-            || input instanceof ControllerInput.Asked
-            || input instanceof ControllerInput.Tick;
-    if (!isRepeated || inbox.size() < OBSERVATIONS) {
+    if (!isRepeated(input) || inbox.size() < OBSERVATIONS) {
       mustPost(new Event.ToCluster(cluster, input));
     }
+  }
+
+  static boolean isRepeated(ControllerInput input) {
+    return input instanceof ControllerInput.Reported
+        || input instanceof ControllerInput.Probed
+        || input instanceof ControllerInput.Asked
+        || input instanceof ControllerInput.Tick;
   }
 
   @Override
@@ -158,14 +188,13 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   public void run() {
     try {
       while (running) {
-        take(inbox.poll(nanosUntilTick(), TimeUnit.NANOSECONDS));
+        iterate(inbox.poll(nextTick() - System.nanoTime(), TimeUnit.NANOSECONDS));
         onIteration.run();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
-      fatal.accept(
-          "a bug in the control loop: " + e); // a controller in an unknown state must not continue
+      fatal.accept("a bug in the control loop: " + e); // it concerns no single cluster
       throw e;
     }
   }
@@ -179,82 +208,112 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
     }
   }
 
-  private void take(@Nullable Event first) {
-    SortedSet<ClusterId> touched = new TreeSet<>();
+  private void iterate(@Nullable Event first) {
     // Later inputs wait for the next iteration. Otherwise a steady flow would keep all results
     // unpublished.
-    int waiting = inbox.size();
-    for (Event event = first; event != null; event = waiting-- > 0 ? inbox.poll() : null) {
-      switch (event) {
-        case Event.ToCluster(var cluster, var input) -> on(cluster, input, touched);
-        case Event.Applied(var states) -> applied(states, touched);
-        case Event.Leadership(var newTerm) -> {
-          term = newTerm;
-          ControllerInput input =
-              newTerm.isPresent()
-                  ? new ControllerInput.LeadershipGained(newTerm.getAsLong())
-                  : new ControllerInput.LeadershipLost();
-          controllers.keySet().forEach(cluster -> on(cluster, input, touched));
-        }
-      }
+    List<Event> events = new ArrayList<>();
+    if (first != null) {
+      events.add(first);
     }
-    tickIfDue(touched);
-    touched.forEach(this::snapshot);
+    inbox.drainTo(events);
+    // Only now: a lease must be counted from after the arrival of its request.
+    now = new MonoTime(System.nanoTime());
+    events.forEach(this::take);
+    tickIfDue();
+    submitProposals();
+    touched.forEach(this::act);
+    touched.forEach(this::publish);
+    touched.clear();
   }
 
-  private void applied(AllClusters states, SortedSet<ClusterId> touched) {
-    for (Controller controller : List.copyOf(controllers.values())) {
+  private void take(Event event) {
+    switch (event) {
+      case Event.ToCluster(var cluster, var input) -> {
+        if (input instanceof ControllerInput.ProposalEnded) {
+          proposalsUnderWay--;
+        }
+        take(cluster, input);
+      }
+      case Event.Applied(var states) -> applied(states);
+      case Event.Leadership(var newTerm) -> {
+        term = newTerm;
+        waitingProposals.clear();
+        ControllerInput input =
+            newTerm.isPresent()
+                ? new ControllerInput.LeadershipGained(newTerm.getAsLong())
+                : new ControllerInput.LeadershipLost();
+        controllers.keySet().forEach(cluster -> take(cluster, input));
+      }
+    }
+  }
+
+  private void applied(AllClusters states) {
+    states.byId().values().forEach(state -> applied(states, state));
+    if (controllers.size() > states.byId().size()) {
+      List.copyOf(controllers.keySet()).stream()
+          .filter(cluster -> states.find(cluster).isEmpty())
+          .forEach(this::remove);
+    }
+  }
+
+  @SuppressWarnings("ReferenceEquality") // this runs for every cluster after every commit
+  private void applied(AllClusters states, ClusterState state) {
+    SupervisedController controller = controllers.get(state.id());
+    if (controller == null) {
+      add(states, state);
+    } else if (controller.state() != state) {
       ClusterState known = controller.state();
       // After a snapshot of the log, a new cluster may have the name already.
-      if (states.wasDeleted(known.id(), known.generation(), known.epoch(), known.revision())
-          || states.find(known.id()).isEmpty()) {
-        controllers.remove(known.id());
-        snapshots.remove(known.id());
-        removed.accept(known.id());
+      if (states.wasDeleted(known.id(), known.generation(), known.epoch(), known.revision())) {
+        remove(known.id());
+        add(states, state);
+      } else {
+        take(state.id(), new ControllerInput.Committed(state));
       }
     }
-
-    states.byId().values().forEach(state -> applied(states, state, touched));
   }
 
-  private void applied(AllClusters states, ClusterState state, SortedSet<ClusterId> touched) {
+  private void add(AllClusters states, ClusterState state) {
     ClusterId cluster = state.id();
-    Controller known = controllers.get(cluster);
-    if (known == null) {
-      SortedMap<NodeId, NodeHighWaterMark> nodes =
-          new TreeMap<>(remembered.getOrDefault(cluster, Collections.emptySortedMap()));
-      nodes.values().removeIf(mark -> wasDeleted(states, cluster, mark.accepted()));
-      controllers.put(cluster, new Controller(state, counted, nodes));
-      term.ifPresent(t -> on(cluster, new ControllerInput.LeadershipGained(t), touched));
-      touched.add(cluster);
-    } else if (!known.state().equals(state)) {
-      on(cluster, new ControllerInput.Committed(state), touched);
-    }
+    SortedMap<NodeId, NodeHighWaterMark> nodes =
+        new TreeMap<>(remembered.getOrDefault(cluster, Collections.emptySortedMap()));
+    nodes.values().removeIf(mark -> wasDeleted(states, cluster, mark.accepted()));
+    controllers.put(cluster, new SupervisedController(state, counted, nodes));
+    term.ifPresent(t -> take(cluster, new ControllerInput.LeadershipGained(t)));
+    touched.add(cluster);
+  }
+
+  private void remove(ClusterId cluster) {
+    controllers.remove(cluster);
+    snapshots.remove(cluster);
+    waitingProposals.remove(cluster);
+    touched.remove(cluster);
+    removed.accept(cluster);
   }
 
   private static boolean wasDeleted(AllClusters states, ClusterId cluster, OrderStamp order) {
     return states.wasDeleted(cluster, order.generation(), order.epoch(), order.index());
   }
 
-  private void tickIfDue(SortedSet<ClusterId> touched) {
+  private void tickIfDue() {
     // Every input tells a controller the time.
-    if (nanosUntilTick() <= 0 || touched.containsAll(controllers.keySet())) {
-      lastTick = System.nanoTime();
+    if (nextTick() - now.nanos() <= 0 || touched.size() == controllers.size()) {
+      lastTick = now.nanos();
       idleUntil = lastTick + MAX_IDLE_NANOS;
-      count(touched);
+      count();
       snapshots.forEach((cluster, last) -> {
         if (!touched.contains(cluster)) {
-          tickUnlessIdle(cluster, last.view().calmUntil(), touched);
+          tickUnlessIdle(cluster, last.view().calmUntil());
         }
       });
     }
   }
 
-  private void tickUnlessIdle(ClusterId cluster, MonoTime idle, SortedSet<ClusterId> touched) {
+  private void tickUnlessIdle(ClusterId cluster, MonoTime idle) {
     if (idle.nanos() - lastTick > 0) {
       wakeBy(idle);
     } else {
-      on(cluster, new ControllerInput.Tick(), touched);
+      take(cluster, new ControllerInput.Tick());
     }
   }
 
@@ -262,42 +321,75 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
     idleUntil += Math.min(0, time.nanos() - idleUntil);
   }
 
-  private long nanosUntilTick() {
-    return lastTick + Math.max(TICK_NANOS, idleUntil - lastTick) - System.nanoTime();
+  private long nextTick() {
+    return lastTick + Math.max(TICK_NANOS, idleUntil - lastTick);
   }
 
-  private void count(SortedSet<ClusterId> touched) {
-    int now = managers.getAsInt();
-    if (now != counted) {
-      counted = now;
+  private void count() {
+    int present = managers.getAsInt();
+    if (present != counted) {
+      counted = present;
       controllers
           .keySet()
-          .forEach(cluster -> on(cluster, new ControllerInput.ManagersCounted(now), touched));
+          .forEach(cluster -> take(cluster, new ControllerInput.ManagersCounted(present)));
     }
   }
 
-  private void on(ClusterId cluster, ControllerInput input, SortedSet<ClusterId> touched) {
-    Controller controller = controllers.get(cluster);
-    if (controller == null) {
-      return;
-    }
-    for (ControllerOutput output : controller.on(input, now())) {
-      effects.run(cluster, output);
-    }
-    touched.add(cluster);
-  }
-
-  private void snapshot(ClusterId cluster) {
-    Controller controller = controllers.get(cluster);
+  private void take(ClusterId cluster, ControllerInput input) {
+    SupervisedController controller = controllers.get(cluster);
     if (controller != null) {
-      Snapshot snapshot = new Snapshot(controller.view(now()), controller.waiting());
-      snapshots.put(cluster, snapshot);
-      wakeBy(snapshot.view().calmUntil());
-      published.accept(snapshot);
+      controller.take(input, now);
+      touched.add(cluster);
     }
   }
 
-  private static MonoTime now() {
-    return new MonoTime(System.nanoTime());
+  private void act(ClusterId cluster) {
+    controller(cluster)
+        .act(
+            output -> {
+              if (output instanceof ControllerOutput.Propose) {
+                waitingProposals.put(cluster, output);
+                submitProposals();
+              } else {
+                effects.run(cluster, output);
+              }
+            },
+            now);
+  }
+
+  /**
+   * Lets proposals wait their turn. If the Raft log refused them, hundreds of controllers would
+   * propose again at once, without end.
+   */
+  private void submitProposals() {
+    while (proposalsUnderWay < MAX_PROPOSALS && !waitingProposals.isEmpty()) {
+      Map.Entry<ClusterId, ControllerOutput> next = waitingProposals.pollFirstEntry();
+      controller(next.getKey())
+          .guard(
+              () -> {
+                effects.run(next.getKey(), next.getValue());
+                proposalsUnderWay++;
+              },
+              now);
+    }
+  }
+
+  private void publish(ClusterId cluster) {
+    SupervisedController controller = controller(cluster);
+    controller
+        .snapshot(now)
+        .ifPresent(snapshot -> {
+          snapshots.put(cluster, snapshot);
+          wakeBy(snapshot.view().calmUntil());
+          try {
+            published.accept(snapshot);
+          } catch (RuntimeException bug) {
+            controller.report(bug, now); // the controller is intact, and failovers need it
+          }
+        });
+  }
+
+  private SupervisedController controller(ClusterId cluster) {
+    return Objects.requireNonNull(controllers.get(cluster));
   }
 }

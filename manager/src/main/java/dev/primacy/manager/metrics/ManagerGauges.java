@@ -48,6 +48,9 @@ public final class ManagerGauges implements Consumer<GaugeReadings> {
     boolean leads = status.alive() && status.role() == LogStatus.Role.LEADER;
     for (Snapshot snapshot : snapshots.get().values()) {
       NodeGauges.addLastHeard(page, snapshot.view(), now.get());
+      if (snapshot.fault().isPresent()) {
+        page.set(ManagerMetric.CONTROLLER_FAILED, true, snapshot.view().state().id().name());
+      }
       if (leads) {
         Map<NodeId, ServerDetails> found = details.apply(snapshot.view().state().id());
         ClusterGauges.addGauges(page, snapshot, found);

@@ -52,6 +52,9 @@ public record StatusQueries(
     PoolerStreams poolers) {
 
   StatusResponse status(StatusRequest request) {
+    if (request.getManagersOnly()) {
+      return managers().build();
+    }
     return request.getInspect()
         ? inspectedStatus(request.getCluster())
         : status(request.getCluster());
@@ -59,10 +62,7 @@ public record StatusQueries(
 
   /** Returns the state of the managers and of one cluster, or of all if the name is empty. */
   public StatusResponse status(String cluster) {
-    StatusResponse.Builder response =
-        ManagerStatusMapper.of(settings, log.status(), peers)
-            .setAnsweredBy(settings.id().name())
-            .setInsecureNetwork(settings.isExposed());
+    StatusResponse.Builder response = managers();
     for (Snapshot snapshot : shown(cluster)) {
       ClusterId id = snapshot.view().state().id();
       ClusterStatus.Builder shown =
@@ -71,6 +71,7 @@ public record StatusQueries(
               .addAllPoolers(poolers.status(id))
               .addAllRefusedAgents(agents.refused(snapshot.view().state()));
       new AdoptionProgress(snapshot.view()).status().ifPresent(shown::setAdoption);
+      snapshot.fault().ifPresent(shown::setControllerFault);
       response.addClusters(shown);
       response.addAllCertificates(agents.certificates(id));
     }
@@ -81,6 +82,12 @@ public record StatusQueries(
           }
         });
     return response.build();
+  }
+
+  private StatusResponse.Builder managers() {
+    return ManagerStatusMapper.of(settings, log.status(), peers)
+        .setAnsweredBy(settings.id().name())
+        .setInsecureNetwork(settings.isExposed());
   }
 
   /**

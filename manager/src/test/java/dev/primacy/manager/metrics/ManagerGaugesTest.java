@@ -177,6 +177,13 @@ final class ManagerGaugesTest {
   }
 
   @Test
+  void aFollowerReportsABugInItsController() {
+    Snapshot failed = new Snapshot(cluster.view(), Optional.empty(), Optional.of("a bug"));
+    assertThat(page(Role.FOLLOWER, failed).only("primacy_controller_failed")).isOne();
+    assertThat(page(Role.FOLLOWER).of("primacy_controller_failed")).isEmpty();
+  }
+
+  @Test
   void anObservedClusterHasNothingThatAnAlertOnFailoverReads() {
     cluster.apply(new ReplicatedCommand.Release(Optional.of(new NodeId("a"))));
     Page page = page(Role.LEADER);

@@ -1,0 +1,121 @@
+package dev.primacy.manager.control;
+
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.control.Controller;
+import dev.primacy.core.control.ControllerInput;
+import dev.primacy.core.control.ControllerOutput;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.observation.NodeHighWaterMark;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.control.ControlLoop.Snapshot;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The controller of one cluster, which is replaced if it throws an exception. So a bug that one
+ * cluster hits ends neither the manager nor the failovers of the others.
+ *
+ * <p>A controller in an unknown state must not continue. Its successor knows only what survives a
+ * restart of the manager. Not thread-safe: only the control thread uses it.
+ */
+final class SupervisedController {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(SupervisedController.class);
+
+  // A fault that repeats must not flood the Raft log. The pause is far shorter than a lease.
+  static final Duration PAUSE = Duration.ofMillis(500);
+  // Long enough for a monitoring system to see a single fault.
+  static final Duration SHOWN = Duration.ofMinutes(5);
+  private static final Duration BETWEEN_LOG_LINES = Duration.ofMinutes(1);
+  private static final int LONGEST_TEXT = 200;
+
+  private record Fault(String text, MonoTime at) {}
+
+  private Controller controller;
+  private ClusterState state;
+  private SortedMap<NodeId, NodeHighWaterMark> remembered;
+  private Optional<ClusterView> lastView = Optional.empty();
+  private Optional<MonoTime> replacedAt = Optional.empty();
+  private Optional<Fault> fault = Optional.empty();
+  private Optional<MonoTime> loggedAt = Optional.empty();
+
+  SupervisedController(
+      ClusterState state, int managers, SortedMap<NodeId, NodeHighWaterMark> remembered) {
+    this.state = state;
+    this.remembered = remembered;
+    controller = new Controller(state, managers, remembered);
+  }
+
+  ClusterState state() {
+    return state;
+  }
+
+  void take(ControllerInput input, MonoTime now) {
+    if (input instanceof ControllerInput.Committed(var committed)) {
+      state = committed;
+    }
+    // The successor sees no observation during its pause: one of them may have caused the fault.
+    if (!ControlLoop.isRepeated(input) || !isPaused(now)) {
+      guard(() -> controller.take(input, now), now);
+    }
+  }
+
+  /** Passes on the actions that follow from all inputs so far. */
+  void act(Consumer<ControllerOutput> outputs, MonoTime now) {
+    if (!isPaused(now)) {
+      guard(() -> controller.next(now).forEach(outputs), now);
+    }
+  }
+
+  /** Returns the cluster's present state, or else the last one that could be built. */
+  Optional<Snapshot> snapshot(MonoTime now) {
+    guard(() -> lastView = Optional.of(controller.view(now)), now);
+    return lastView.map(view -> new Snapshot(view, controller.waiting(), shownFault(now)));
+  }
+
+  /** Runs work for this cluster, and replaces the controller if that fails. */
+  void guard(Runnable work, MonoTime now) {
+    try {
+      work.run();
+    } catch (RuntimeException | StackOverflowError bug) {
+      report(bug, now);
+      lastView.ifPresent(view -> remembered = view.highWaterMarks());
+      controller = controller.successor(state, remembered, now);
+      replacedAt = Optional.of(now);
+    }
+  }
+
+  /** Logs a bug, and shows it in the next snapshots. */
+  void report(Throwable bug, MonoTime now) {
+    String text = bug.toString().replaceAll("\\p{Cntrl}", " ");
+    fault = Optional.of(new Fault(text.substring(0, Math.min(text.length(), LONGEST_TEXT)), now));
+    if (loggedAt.filter(at -> isWithin(at, BETWEEN_LOG_LINES, now)).isEmpty()) {
+      loggedAt = Optional.of(now);
+      LOGGER
+          .atError()
+          .addKeyValue("cluster", state.id())
+          .setCause(bug)
+          .log(
+              "a bug has interrupted this manager's work for the cluster, and it starts again; the"
+                  + " data are safe, but a failover may not work while this repeats; please report"
+                  + " it with these lines");
+    }
+  }
+
+  private boolean isPaused(MonoTime now) {
+    return replacedAt.filter(at -> isWithin(at, PAUSE, now)).isPresent();
+  }
+
+  private Optional<String> shownFault(MonoTime now) {
+    return fault.filter(known -> isWithin(known.at(), SHOWN, now)).map(Fault::text);
+  }
+
+  private static boolean isWithin(MonoTime since, Duration time, MonoTime now) {
+    return now.since(since).compareTo(time) < 0;
+  }
+}
