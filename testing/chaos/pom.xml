@@ -22,6 +22,12 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
+      <!-- The simulated servers of the benchmark with many clusters. -->
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-simulation</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
       <!-- The pool of most Java applications, for the benchmark and the tests of the data source. -->
       <groupId>com.zaxxer</groupId>
       <artifactId>HikariCP</artifactId>

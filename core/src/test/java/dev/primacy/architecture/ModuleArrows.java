@@ -83,7 +83,17 @@ public final class ModuleArrows {
               "tls"),
           module("acceptance", "core", "operatorclient", "localcluster"),
           module("simulation", "core"),
-          module("chaos", "core", "api", "client", "operatorclient", "localcluster", "tls"));
+          module(
+              "chaos",
+              "core",
+              "api",
+              "wire",
+              "client",
+              "certificates",
+              "operatorclient",
+              "localcluster",
+              "simulation",
+              "tls"));
 
   private static final List<Library> LIBRARIES =
       List.of(

@@ -14,6 +14,7 @@ import picocli.CommandLine.Command;
     subcommands = {
       FailoverBench.class,
       ArchiveBench.class,
+      FleetBench.class,
       SaturationBench.class,
       SlowHostsBench.class,
       TopologyBench.class,

@@ -1,0 +1,16 @@
+package dev.primacy.chaos.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+
+/** The short form of {@code primacy-bench fleet}. */
+class FleetBenchIT {
+
+  @Test
+  void aThirdOfTenPrimariesIsReplacedAndNoOther() {
+    assertThat(new CommandLine(new FleetBench()).execute("--clusters=10", "--trials=1", "--rest=1"))
+        .isZero();
+  }
+}
