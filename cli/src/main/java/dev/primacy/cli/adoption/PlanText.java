@@ -44,6 +44,7 @@ final class PlanText {
       String place = plan.getNode().isEmpty() ? "cluster " + answer.getCluster() : plan.getNode();
       sentences
           .apply(plan)
+          .map(sentence -> sentence.replace(" set CLUSTER ", " set " + answer.getCluster() + " "))
           .distinct()
           .forEach(sentence ->
               nodesBySentence.computeIfAbsent(sentence, _ -> new StringJoiner(", ")).add(place));
