@@ -79,6 +79,7 @@ import dev.primacy.postgres.session.ServerState;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -273,6 +274,8 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       details = found.addAllFindings(hostSettings.findings(facts)).build();
       return logicalSlots
           .observe(hostSettings.withLimits(facts))
+          .plusFailoverSlots(
+              facts.server() instanceof ObservedServer.Standby ? slots.usableCopies() : List.of())
           .withArchivedTimeline(timelines.archivedTimeline());
     } finally {
       instance.endObservation();

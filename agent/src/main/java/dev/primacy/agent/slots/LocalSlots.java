@@ -5,6 +5,8 @@ import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.SlotFeedback;
 import dev.primacy.postgres.session.SqlText;
 import dev.primacy.postgres.session.SuperuserSession;
+import dev.primacy.postgres.wal.Segments;
+import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -90,6 +92,23 @@ final class LocalSlots {
   /** Returns the slots that were not created because of {@code max_replication_slots}. */
   List<String> withoutRoom() {
     return withoutRoom;
+  }
+
+  /**
+   * Returns the slots of other tools that need older WAL than this server has. PostgreSQL still
+   * calls them reserved. They come about when a clone copies a slot whose reader is far behind.
+   */
+  List<String> withoutWal() throws SQLException, IOException {
+    if (slots.stream().noneMatch(Slot::isForeign)) {
+      return List.of();
+    }
+    Lsn oldest =
+        new Segments(config.directory().wal()).oldestBefore(server.end(), server.segmentBytes());
+    // Read after the files, or a reader that has just moved on would seem to need a removed one.
+    return session.query(Slot.ALL, Slot::read).stream()
+        .filter(slot -> slot.isForeign() && slot.position().filter(oldest::isAfter).isPresent())
+        .map(Slot::name)
+        .toList();
   }
 
   /** Whether another slot may be created. The last one is left for a clone or a base backup. */

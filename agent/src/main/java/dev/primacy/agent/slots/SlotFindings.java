@@ -8,6 +8,7 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREAD_SL
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.Findings;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,10 +17,14 @@ import java.util.Optional;
 /**
  * Finds the slots of a server that need an operator.
  *
+ * @param withoutWal see {@link LocalSlots#withoutWal}
  * @param primary the primary's slots, if this server is a standby and could read them
  */
 record SlotFindings(
-    LocalSlots local, ForeignSlotsFile foreign, Optional<UpstreamSlots.Originals> primary) {
+    LocalSlots local,
+    ForeignSlotsFile foreign,
+    List<String> withoutWal,
+    Optional<UpstreamSlots.Originals> primary) {
 
   List<ServerFinding> all() {
     List<ServerFinding> found = new ArrayList<>();
@@ -56,6 +61,14 @@ record SlotFindings(
               slot.name(),
               "the replication slot %s is lost, usually because it needed more WAL than max_slot_wal_keep_size; its reader has a gap, and needs a new slot and a new copy of the data; first %s"
                   .formatted(slot.name(), howToDrop(slot))));
+    }
+    if (withoutWal.contains(slot.name())) {
+      return Optional.of(
+          Findings.problem(
+              SERVER_FINDING_KIND_SLOT_LOST,
+              slot.name(),
+              "the replication slot %1$s needs WAL from %2$s on, which this node does not have, so its reader cannot go on; give the reader the missing files from the archive or from pg_wal of another node; or start it anew, and first %3$s"
+                  .formatted(slot.name(), slot.position().orElse(Lsn.ZERO), howToDrop(slot))));
     }
     if (!slot.active() && slot.keptBytes() > local.server().usualBytes()) {
       return Optional.of(

@@ -70,6 +70,7 @@ public final class SlotKeeper implements AutoCloseable {
   private volatile Optional<List<String>> others = Optional.empty();
   private volatile @Nullable Rounds current;
   private volatile List<SlotWal> kept = List.of();
+  private volatile List<String> usableCopies = List.of();
   private volatile boolean ended;
 
   /**
@@ -112,6 +113,11 @@ public final class SlotKeeper implements AutoCloseable {
     return current == null ? List.of() : kept;
   }
 
+  /** Returns the copies of other tools' slots that this standby could serve as a primary. */
+  public List<String> usableCopies() {
+    return usableCopies;
+  }
+
   /** Begins a round if one is due. Is called with each observation, while no effect runs. */
   public void keepIfDue(LocalFacts facts, boolean paused) throws IOException, SQLException {
     switch (facts.server()) {
@@ -123,6 +129,7 @@ public final class SlotKeeper implements AutoCloseable {
       case ObservedServer.Unresponsive _ -> {}
       case ObservedServer.Down _, ObservedServer.Absent _, ObservedServer.Unusable _ -> {
         endRounds();
+        usableCopies = List.of();
         instance.findings().publish(SUBJECT, List.of());
       }
     }
@@ -291,7 +298,14 @@ public final class SlotKeeper implements AutoCloseable {
         foreign.noteDropped(local);
       } finally {
         kept = local.all().stream().filter(slot -> !slot.temporary()).map(Slot::wal).toList();
-        found.addAll(new SlotFindings(local, foreign, originals).all());
+        List<String> withoutWal = local.withoutWal();
+        usableCopies =
+            local.all().stream()
+                .filter(slot -> local.server().inRecovery() && slot.isForeign() && !slot.lost())
+                .map(Slot::name)
+                .filter(name -> foreign.keeps(name) && !withoutWal.contains(name))
+                .toList();
+        found.addAll(new SlotFindings(local, foreign, withoutWal, originals).all());
       }
     }
 

@@ -94,6 +94,27 @@ class SlotKeeperIT {
   }
 
   @Test
+  void aCopyWithoutItsWalDoesNotCountInAFailoverAndIsReportedAfterIt() throws Exception {
+    b.execute("alter system set wal_keep_size = 0");
+    TestCluster.attach(b, a, cluster.number());
+    create(a, "old");
+    // While its agent makes no copy, the standby removes that WAL. A clone would never have had it.
+    var _ = writeAndCheckpoint();
+    var _ = writeAndCheckpoint();
+    create(a, "new");
+    await(() -> names(b).equals("new old") && b.facts().failoverSlots().contains("new"));
+    assertThat(b.facts().failoverSlots()).containsExactly("new");
+
+    failOver(b);
+    await(() -> finds(b, SERVER_FINDING_KIND_SLOT_LOST));
+    assertThat(b.details().getFindingsList())
+        .filteredOn(finding -> finding.getKind() == SERVER_FINDING_KIND_SLOT_LOST)
+        .singleElement()
+        .asString()
+        .contains("slot old needs WAL from");
+  }
+
+  @Test
   void copiesFollowThePrimaryAndOtherSlotsAreLeftAlone() throws Exception {
     name("a", "b-1", "archive");
     create(b, "mine");

@@ -109,7 +109,7 @@ public final class EnumText {
       case STANDING_EQUAL ->
           "holds as much WAL, but its promotion priority, zone or name ranks it lower";
       case STANDING_BEHIND -> "holds less WAL";
-      case STANDING_FEWER_SLOTS -> "holds as much WAL, but lacks logical slots";
+      case STANDING_FEWER_SLOTS -> "holds as much WAL, but could serve fewer replication slots";
       case STANDING_MORE_TO_REPLAY -> "holds as much WAL, but has more of it left to replay";
       case STANDING_EXCLUDED -> "its settings forbid its promotion";
       case STANDING_REINSTATABLE -> "was primary and still runs";

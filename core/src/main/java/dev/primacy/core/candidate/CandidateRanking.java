@@ -21,9 +21,9 @@ import java.util.Optional;
  * that the candidates together hold every acknowledged commit, so that candidate holds them all.
  *
  * <p>Ties are broken in this order: the preferred node; more WAL from a promotion by hand, because
- * other nodes may have acknowledged it; more usable logical slots, because no later switchover
- * brings a lost one back; the operator's promotion class; the shorter replay backlog; the name. So
- * every manager computes the same ranking (I13).
+ * other nodes may have acknowledged it; more usable slots, because no later switchover brings a
+ * lost one back; the operator's promotion class; the shorter replay backlog; the name. So every
+ * manager computes the same ranking (I13).
  */
 public record CandidateRanking(Optional<FailoverCandidate> best, List<RankedCandidate> ranking) {
 

@@ -27,7 +27,7 @@ import java.util.Optional;
  *     by hand comes after that
  * @param runningPrimary whether it is the old primary, still running and bound to the new epoch;
  *     such a node can only be reinstated
- * @param failoverSlots how many logical slots would be usable after its promotion
+ * @param failoverSlots how many slots of other programs would be usable after its promotion
  */
 public record FailoverCandidate(
     NodeId node,

@@ -20,7 +20,7 @@ public record RankedCandidate(NodeId node, Position position, Standing standing)
     REINSTATABLE,
     /** It holds as much WAL as the chosen node, but has more of it left to replay. */
     MORE_TO_REPLAY,
-    /** It holds as much WAL as the chosen node, but fewer usable logical slots. */
+    /** It holds as much WAL as the chosen node, but fewer usable replication slots. */
     FEWER_SLOTS
   }
 }

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The facts that the agent has read from its server and data directory at one moment. Decisions
@@ -27,7 +28,7 @@ import java.util.TreeMap;
  * @param archivedTimeline the highest timeline number above its own that the agent has found in the
  *     WAL archive; 0 for none
  * @param failoverSlots the logical failover slots that are usable if this server is or becomes
- *     primary
+ *     primary, and a standby's usable copies of other tools' physical slots
  */
 public record LocalFacts(
     OptionalLong systemId,
@@ -102,6 +103,10 @@ public record LocalFacts(
         Optional.of(newest),
         archivedTimeline,
         failoverSlots);
+  }
+
+  public LocalFacts plusFailoverSlots(List<String> more) {
+    return withFailoverSlots(Stream.concat(failoverSlots.stream(), more.stream()).toList());
   }
 
   public LocalFacts withFailoverSlots(List<String> usable) {

@@ -142,7 +142,7 @@ final class PreflightWarnings {
     if (!lost.isEmpty()) {
       add(
           PREFLIGHT_WARNING_KIND_SLOTS_LOST,
-          "%s lacks the replication slots %s; as primary, it could not serve their readers"
+          "%s lacks the replication slots %s, or the WAL that they need; as primary, it could not serve their readers; let the readers catch up"
               .formatted(target, String.join(", ", lost)));
     }
   }

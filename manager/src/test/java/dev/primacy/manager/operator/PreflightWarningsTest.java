@@ -123,7 +123,7 @@ final class PreflightWarningsTest {
         with(Map.of(), List.of("cdc", "kept", "search")),
         with(Map.of(), List.of("kept")),
         PREFLIGHT_WARNING_KIND_SLOTS_LOST,
-        "b lacks the replication slots cdc, search; as primary, it could not serve their readers");
+        "b lacks the replication slots cdc, search, or the WAL that they need; as primary, it could not serve their readers; let the readers catch up");
   }
 
   @Test
