@@ -42,6 +42,13 @@ groups:
         annotations:
           summary: "commits in {{ $labels.cluster }} wait for fewer standbys than its policy requires"
 
+      - alert: PrimacyZonePromiseBroken
+        expr: max by (cluster) (primacy_cluster_zone_promise_broken) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "commits in {{ $labels.cluster }} wait for no other zone, although synchronous.other_zone is set"
+
       - alert: PrimacyFailover
         expr: time() - max by (cluster) (primacy_cluster_last_confirmed_timestamp_seconds{kind="failover"}) < 900
         labels: {severity: warning}

@@ -74,7 +74,7 @@ function nodeCard(node) {
   const role = words(node.role, 'ROLE');
   const tone = node.agent_paused ? 'busy' : 'good';
   return card(works ? tone : 'bad', `${node.name}: ${node.sync_standby && role === 'standby' ? 'synchronous ' : ''}${role}`,
-    line(`${node.agent_paused ? 'paused, ' : ''}${node.state.replaceAll('_', ' ')}, ${node.address}`), role !== 'primary' && lagChart(node),
+    line(`${node.agent_paused ? 'paused, ' : ''}${node.state.replaceAll('_', ' ')}, ${node.address}${node.zone ? `, zone ${node.zone}` : ''}`), role !== 'primary' && lagChart(node),
     archiverLine(node.details?.archiver));
 }
 

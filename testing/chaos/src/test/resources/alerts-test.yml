@@ -12,6 +12,8 @@ tests:
       - {series: 'primacy_agent_problem{cluster="planned", kind="restart_pending"}', values: '1+0x12'}
       - {series: 'primacy_node_archiver_off{cluster="uneven"}', values: '1+0x12'}
       - {series: 'primacy_node_archiver_off{cluster="even"}', values: '0+0x12'}
+      - {series: 'primacy_cluster_zone_promise_broken{cluster="one-zone"}', values: '0+0x9 1+0x2'}
+      - {series: 'primacy_cluster_zone_promise_broken{cluster="zone-back"}', values: '1+0x9 0+0x2'}
     promql_expr_test:
       - expr: count by (alertname, cluster) (ALERTS{cluster!="", alertstate="firing"})
         eval_time: 12m
@@ -21,6 +23,7 @@ tests:
           - {labels: '{alertname="PrimacyRestoreAtRisk", cluster="drops"}', value: 1}
           - {labels: '{alertname="PrimacyProblemRemains", cluster="slot"}', value: 1}
           - {labels: '{alertname="PrimacyArchiverOff", cluster="uneven"}', value: 1}
+          - {labels: '{alertname="PrimacyZonePromiseBroken", cluster="one-zone"}', value: 1}
   - interval: 1m
     input_series:
       - {series: 'primacy_poolers{cluster="lost-a-new-one"}', values: '1+0x4 2+0x4 1+0x4'}

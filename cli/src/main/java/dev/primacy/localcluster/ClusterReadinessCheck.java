@@ -50,6 +50,17 @@ public record ClusterReadinessCheck(int nodes, boolean isAsync) {
     }
     boolean waitsForStandbys = !isAsync && nodes > 1;
     return cluster.getDurability().getRequired() == (waitsForStandbys ? 1 : 0)
-        && (!waitsForStandbys || cluster.getDurability().getSyncStandbysCount() == nodes - 1);
+        && (!waitsForStandbys || cluster.getDurability().getSyncStandbysCount() == named(cluster));
+  }
+
+  private long named(ClusterStatus cluster) {
+    List<String> zones =
+        cluster.getNodesList().stream()
+            .filter(node -> node.getRole() == Role.ROLE_PRIMARY)
+            .map(NodeStatus::getZone)
+            .toList();
+    return cluster.getPolicy().getOtherZone()
+        ? cluster.getNodesList().stream().filter(node -> !zones.contains(node.getZone())).count()
+        : nodes - 1;
   }
 }

@@ -304,6 +304,13 @@ public enum ManagerMetric implements Metric {
       "1 while commits may be acknowledged by fewer standbys than the policy requires; 0"
           + " otherwise.",
       "cluster"),
+  CLUSTER_ZONE_PROMISE_BROKEN(
+      "primacy_cluster_zone_promise_broken",
+      GAUGE,
+      LEADING_MANAGER,
+      "1 while commits may be acknowledged within the primary's zone, although"
+          + " `synchronous.other_zone` is set; 0 otherwise.",
+      "cluster"),
   CLUSTER_LAST_CONFIRMED(
       "primacy_cluster_last_confirmed_timestamp_seconds",
       GAUGE,

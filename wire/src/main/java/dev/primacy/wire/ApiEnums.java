@@ -15,6 +15,7 @@ import dev.primacy.api.v1.Seen;
 import dev.primacy.api.v1.Standing;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.TakeoverObstacle;
+import dev.primacy.api.v1.ZoneLossOutcome;
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.RebuildReason;
@@ -29,6 +30,7 @@ import dev.primacy.core.operation.PhaseTime;
 import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
 import dev.primacy.core.preflight.SwitchoverPreflight;
+import dev.primacy.core.preflight.ZoneLoss;
 import dev.primacy.core.recovery.RecoveryPlan;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.view.StalledCommits;
@@ -97,6 +99,9 @@ public final class ApiEnums {
 
   public static final EnumMapping<Verdict, dev.primacy.api.v1.Verdict> VERDICT =
       EnumMapping.of(Verdict.class, dev.primacy.api.v1.Verdict.class);
+
+  public static final EnumMapping<ZoneLoss.Outcome, ZoneLossOutcome> ZONE_LOSS_OUTCOME =
+      EnumMapping.of(ZoneLoss.Outcome.class, ZoneLossOutcome.class);
 
   private ApiEnums() {}
 

@@ -9,6 +9,7 @@ import dev.primacy.core.candidate.FailoverDelay;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.decision.DisplayedNode;
 import dev.primacy.core.decision.ObservedNodes;
 import dev.primacy.core.durability.DurabilityRule;
@@ -49,7 +50,7 @@ public final class ClusterStatusMapper {
             builder
                 .setEpoch(primaryEpoch.epoch().number())
                 .setPrimary(primaryEpoch.primary().name())
-                .setDurability(durability(state.primaryEpochs().getLast(), state.policy())));
+                .setDurability(durability(state)));
     VerificationResults.status(view, details).ifPresent(builder::setBackup);
     StalledCommits.of(view).map(ClusterStatusMapper::commitWait).ifPresent(builder::setCommitWait);
     state.systemId().ifPresent(id -> builder.setSystemId(Long.toUnsignedString(id)));
@@ -103,9 +104,12 @@ public final class ClusterStatusMapper {
         .build();
   }
 
-  private static Durability durability(PrimaryEpoch primaryEpoch, Policy policy) {
+  private static Durability durability(ClusterState state) {
+    PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
+    Policy policy = state.policy();
     Durability.Builder builder =
         Durability.newBuilder()
+            .setZonePromiseBroken(new ZonePromise(state).isBroken())
             .setLeasePending(
                 primaryEpoch.rules().stream()
                     .anyMatch(r -> !r.lease().equals(policy.leaseFor(r.rule()))));

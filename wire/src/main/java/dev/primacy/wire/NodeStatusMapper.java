@@ -54,6 +54,7 @@ public final class NodeStatusMapper {
         NodeStatus.newBuilder()
             .setName(id.name())
             .setAddress(node.settings().address())
+            .setZone(node.settings().zone())
             .setRole(TopologyMapper.role(shown.role()))
             .setState(shown.state().name().toLowerCase(Locale.ROOT))
             .setVerdict(ApiEnums.VERDICT.write(shown.verdict()))

@@ -147,6 +147,7 @@ public final class ValueMapper {
         dev.primacy.api.v1.Policy.newBuilder()
             .setRequired(policy.required())
             .setRemoteApply(policy.remoteApply())
+            .setOtherZone(policy.otherZone())
             .setAsyncFallback(write(policy.asyncFallback()))
             .setLossBoundBytes(policy.lossBoundBytes())
             .setTimes(write(policy.times()));
@@ -171,7 +172,8 @@ public final class ValueMapper {
         policy.hasIsolationLimit()
             ? Optional.of(read(policy.getIsolationLimit()))
             : Optional.empty(),
-        policy.getRemoteApply());
+        policy.getRemoteApply(),
+        policy.getOtherZone());
   }
 
   private static dev.primacy.api.v1.AsyncFallbackPolicy.Builder write(

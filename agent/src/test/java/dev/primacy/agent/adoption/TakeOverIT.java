@@ -252,7 +252,8 @@ class TakeOverIT {
               p.lease(),
               p.budget(),
               p.isolationLimit(),
-              true);
+              true,
+              false);
       servers.restartAgent(
           a, a.config.in(new ClusterConfiguration(2, applying, PostgresConfiguration.NONE)));
       a.execute("create role ann login password 'x'");

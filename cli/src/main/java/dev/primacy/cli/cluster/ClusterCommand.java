@@ -165,7 +165,7 @@ public final class ClusterCommand implements Runnable {
 
     private static String degrade(Policy policy) {
       AsyncFallbackMode mode = policy.getAsyncFallback().getMode();
-      return mode == AsyncFallbackMode.ASYNC_FALLBACK_MODE_BY_SIZE
+      return mode == AsyncFallbackMode.ASYNC_FALLBACK_MODE_BY_SIZE && !policy.getOtherZone()
           ? "; in a cluster with only one standby, commits continue without it after 10 s or a longer failover.delay"
           : "";
     }

@@ -44,7 +44,9 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
     UniquenessCheck.check(managers, agents, top.place(), findings);
     top.reportUnknown();
     reading.environment().reportUnknown(findings);
-    return new HostSections(managers, agents);
+    List<String> zones = agents.stream().map(agent -> agent.settings().zone()).distinct().toList();
+    String zone = zones.size() == 1 ? zones.getFirst() : "";
+    return new HostSections(managers.stream().map(m -> m.withDefaultZone(zone)).toList(), agents);
   }
 
   static LogSettings log(Section top) {

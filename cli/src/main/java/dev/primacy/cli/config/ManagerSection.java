@@ -31,6 +31,7 @@ final class ManagerSection {
       Section section, HostSections.Network network, ConfigurationProblems findings) {
     ManagerId id = new ManagerId(section.required("id", SettingType.NAME));
     Path dataDir = section.required("data_dir", SettingType.PATH);
+    String zone = section.optional("zone", SettingType.NAME, "");
     List<Peer> peers = new ArrayList<>();
     for (Section entry : section.sections("peers")) {
       Peer peer = peer(entry);
@@ -55,7 +56,8 @@ final class ManagerSection {
                 dataDir,
                 peers,
                 network.certificate(new CertificateHolder(CertificateRole.MANAGER, id.name())),
-                electionTimeout))
+                electionTimeout,
+                zone))
         : Optional.empty();
   }
 

@@ -1,9 +1,11 @@
 package dev.primacy.cli.output;
 
 import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.api.v1.ZoneLoss;
 import dev.primacy.cli.terminal.EnumText;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
@@ -27,7 +29,10 @@ public final class CheckText {
     text.checkManagers(status);
     CertificatesText.summary(status).ifPresent(text.passed::add);
     text.problems.addAll(CertificatesText.problems(status));
-    status.getClustersList().forEach(text::check);
+    for (ClusterStatus cluster : status.getClustersList()) {
+      text.check(cluster);
+      text.checkZones(cluster, status.getManagersList());
+    }
     return text;
   }
 
@@ -126,6 +131,16 @@ public final class CheckText {
         problems.add(name + "%s: %s".formatted(node.getName(), node.getTrouble()));
       }
     }
+  }
+
+  private void checkZones(ClusterStatus cluster, List<ManagerStatus> managers) {
+    String name = cluster.getName() + ": ";
+    ZonesText.problems(cluster).forEach(line -> problems.add(name + line));
+    for (ZoneLoss loss : cluster.getZoneLossesList()) {
+      (ZonesText.isHarmless(loss, managers.size()) ? passed : warnings)
+          .add(name + ZonesText.of(cluster, loss, managers.size()));
+    }
+    ZonesText.unplaced(cluster, managers).ifPresent(line -> warnings.add(name + line));
   }
 
   private static String phase(ClusterStatus cluster) {

@@ -8,6 +8,7 @@ import dev.primacy.api.v1.CommitWait;
 import dev.primacy.api.v1.MissingSyncStandby;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.core.units.Amounts;
+import java.util.ArrayList;
 import java.util.List;
 
 /** Explains to operators that commits hang, which standbys are missing, and what to do. */
@@ -21,10 +22,14 @@ final class StalledCommitsText {
 
   static List<String> of(ClusterStatus cluster) {
     CommitWait wait = cluster.getCommitWait();
-    return List.of(
-        "writes have been waiting for %s: %s"
-            .formatted(Amounts.millis(wait.getMillis()), missing(cluster)),
-        "no acknowledged commit is lost, and reads continue; " + remedy(cluster));
+    List<String> lines =
+        new ArrayList<>(
+            List.of(
+                "writes have been waiting for %s: %s"
+                    .formatted(Amounts.millis(wait.getMillis()), missing(cluster)),
+                "no acknowledged commit is lost, and reads continue; " + remedy(cluster)));
+    ZonesText.wayOut(cluster).ifPresent(lines::add);
+    return lines;
   }
 
   private static String missing(ClusterStatus cluster) {

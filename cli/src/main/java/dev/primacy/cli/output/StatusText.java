@@ -87,6 +87,7 @@ public final class StatusText {
     ObservedText.warnings(cluster)
         .forEach(line -> lines.add("  " + style.paint(Tone.UNSETTLED, style.plain(line))));
     notInForce(cluster).ifPresent(line -> lines.add("  " + style.paint(Tone.UNSETTLED, line)));
+    ZonesText.problems(cluster).forEach(line -> lines.add("  " + style.paint(Tone.BAD, line)));
     PauseText.of(cluster)
         .forEach(line -> lines.add("  " + style.paint(Tone.UNSETTLED, style.plain(line))));
     if (cluster.hasCommitWait()) {
@@ -185,6 +186,7 @@ public final class StatusText {
             || FailoverDelayText.isDelayed(cluster.getFailoverBudget())
             || cluster.getNodesList().stream().anyMatch(StatusText::runsWithTrouble)
             || ControllerFaultText.of(cluster).isPresent()
+            || !ZonesText.problems(cluster).isEmpty()
             || ArchiverText.hasProblem(cluster)
             || WriteGapText.isProblem(cluster)
             || BackupText.problem(cluster).isPresent()
@@ -243,10 +245,13 @@ public final class StatusText {
     if (durability.getSyncStandbysCount() == 0) {
       return "writes hang, because no standby can acknowledge them yet" + pending;
     }
-    return "commits wait for %d of (%s)%s%s"
+    return "commits wait for %d of (%s)%s%s%s"
         .formatted(
             durability.getRequired(),
             String.join(" ", durability.getSyncStandbysList()),
+            cluster.getPolicy().getOtherZone() && !durability.getZonePromiseBroken()
+                ? " in another zone"
+                : "",
             cluster.getPolicy().getRemoteApply() ? " to replay them" : "",
             pending);
   }

@@ -98,6 +98,7 @@ final class TakeoverText {
       }
     }
     return "start or add a standby with acknowledge: true"
+        + (cluster.getPolicy().getOtherZone() ? " in a further zone" : "")
         + (cluster.getDurability().getRequired() > 1 ? ", or lower synchronous.standbys" : "");
   }
 

@@ -73,6 +73,13 @@ final class HostConfigurationTest {
   }
 
   @Test
+  void aManagerIsInTheZoneOfItsAgentUnlessItHasItsOwn() throws IOException {
+    assertThat(good(HostConfiguration.manager(write(GOOD), Map.of())).zone()).isEqualTo("a");
+    Path own = write(GOOD.replace("manager:\n", "manager:\n  zone: b\n"));
+    assertThat(good(HostConfiguration.manager(own, Map.of())).zone()).isEqualTo("b");
+  }
+
+  @Test
   void readsAnAgentAndFillsInTheDefaults() throws IOException {
     AgentSettings agent = good(HostConfiguration.agents(write(GOOD), Map.of())).getFirst();
     assertThat(agent.managers()).hasSize(3);

@@ -24,6 +24,13 @@ final class EntryCodec {
   /** The feature level that a manager needs to apply the entry. */
   static int levelOf(Entry entry) {
     return switch (entry.change()) {
+      // An older manager would overlook the promise of another zone, and break it as the leader.
+      case Change.CreateCluster c when c.configuration().policy().otherZone() -> 3;
+      case Change.RecoverCluster c when c.record().policy().otherZone() -> 3;
+      case Change.InCluster in
+          when in.command() instanceof ReplicatedCommand.ChangeConfiguration c
+              && c.policy().otherZone() ->
+          3;
       case Change.CreateCluster _, Change.RecoverCluster _ -> 1;
       case Change.InCluster in -> in.command() instanceof ReplicatedCommand.RemoveNode ? 2 : 1;
       case Change.RecordRequest _, Change.DeleteCluster _ -> 2;

@@ -4,6 +4,7 @@ import static dev.primacy.core.safeguard.Safeguard.CHOOSE_HIGHEST_POSITION;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.evidence.RankedCandidate;
 import dev.primacy.core.evidence.RankedCandidate.Standing;
 import dev.primacy.core.id.NodeId;
@@ -21,9 +22,10 @@ import java.util.Optional;
  * that the candidates together hold every acknowledged commit, so that candidate holds them all.
  *
  * <p>Ties are broken in this order: the preferred node; more WAL from a promotion by hand, because
- * other nodes may have acknowledged it; more usable slots, because no later switchover brings a
- * lost one back; the operator's promotion class; the shorter replay backlog; the name. So every
- * manager computes the same ranking (I13).
+ * other nodes may have acknowledged it; enough standbys in other zones, if commits must wait for
+ * them; more usable slots, because no later switchover brings a lost one back; the operator's
+ * promotion class; the shorter replay backlog; the name. So every manager computes the same ranking
+ * (I13).
  */
 public record CandidateRanking(Optional<FailoverCandidate> best, List<RankedCandidate> ranking) {
 
@@ -43,6 +45,7 @@ public record CandidateRanking(Optional<FailoverCandidate> best, List<RankedCand
         completeness
             .thenComparing(r -> preferred.filter(r.node()::equals).isEmpty())
             .thenComparing(Comparator.comparing(FailoverCandidate::end).reversed())
+            .thenComparing(r -> lacksOtherZones(state, r.node(), candidates))
             .thenComparing(Comparator.comparingInt(FailoverCandidate::failoverSlots).reversed())
             .thenComparing(r -> promotion(state, r.node()))
             .thenComparingLong(r -> r.end().lsn().bytesSince(r.replayed()))
@@ -59,6 +62,18 @@ public record CandidateRanking(Optional<FailoverCandidate> best, List<RankedCand
           new RankedCandidate(r.node(), r.end(), standing(state, r, best, sorted.getFirst())));
     }
     return new CandidateRanking(best, ranking);
+  }
+
+  private static boolean lacksOtherZones(
+      ClusterState state, NodeId node, List<FailoverCandidate> candidates) {
+    ZonePromise zones = new ZonePromise(state);
+    return zones.isMade()
+        && candidates.stream()
+                .filter(other -> zones.allows(node, other.node()))
+                .flatMap(other -> state.nodes().find(other.node()).stream())
+                .filter(other -> other.settings().acknowledge())
+                .count()
+            < state.policy().required();
   }
 
   private static Standing standing(

@@ -4,6 +4,7 @@ import static dev.primacy.core.safeguard.Safeguard.REINSTATE_ON_HIGHEST_TIMELINE
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.FencingEvidence;
@@ -198,11 +199,13 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
   /** Returns the candidates that can acknowledge the first commit of the chosen one. */
   public static List<NodeId> followers(
       ClusterView view, FailoverCandidate chosen, List<FailoverCandidate> candidates) {
-    return candidates.stream()
-        .filter(r -> !r.node().equals(chosen.node()))
-        .filter(r -> r.fsync() && mayAcknowledge(view, r.node()) && r.isPrefixOf(chosen))
-        .map(FailoverCandidate::node)
-        .toList();
+    List<NodeId> able =
+        candidates.stream()
+            .filter(r -> !r.node().equals(chosen.node()))
+            .filter(r -> r.fsync() && mayAcknowledge(view, r.node()) && r.isPrefixOf(chosen))
+            .map(FailoverCandidate::node)
+            .toList();
+    return new ZonePromise(view.state()).firstStandbys(chosen.node(), able);
   }
 
   /**
@@ -218,8 +221,12 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
           policy.required(), state.primaryEpochs().getLast().newestRule().rule().required());
     }
     int standbys = state.nodes().size() - 1;
-    boolean mayDegrade =
-        !planned && (policy.fallbackAfter(standbys).isPresent() || awaitsFirstStandby(state));
+    // A standby in another zone may only be late. That promise ends after the whole fallback time.
+    boolean fallsBack =
+        policy.otherZone()
+            ? new ZonePromise(state).hasFallenBack()
+            : policy.fallbackAfter(standbys).isPresent();
+    boolean mayDegrade = !planned && (fallsBack || awaitsFirstStandby(state));
     return mayDegrade ? Math.min(policy.required(), followers) : policy.required();
   }
 

@@ -29,7 +29,7 @@ public record AllClusters(
     List<RecordedRequest> requests) {
 
   /** The level of this build. Raise it with each kind of entry that older builds do not know. */
-  public static final int NEWEST_LEVEL = 2;
+  public static final int NEWEST_LEVEL = 3;
 
   static final int REQUESTS_KEPT = 1000;
 

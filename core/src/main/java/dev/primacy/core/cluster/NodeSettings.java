@@ -30,6 +30,11 @@ public record NodeSettings(
         address, address, true, true, Optional.empty(), false, PromotionPriority.NEUTRAL, "");
   }
 
+  public NodeSettings inZone(String other) {
+    return new NodeSettings(
+        address, replicationAddress, acknowledge, reads, upstream, cloneSource, promotion, other);
+  }
+
   /** Returns these addresses with the tags of {@code other}. */
   public NodeSettings withTagsOf(NodeSettings other) {
     return new NodeSettings(

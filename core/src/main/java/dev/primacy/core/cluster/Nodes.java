@@ -36,6 +36,21 @@ public record Nodes(SortedMap<NodeId, Node> byId) implements Iterable<Map.Entry<
     return find(id).flatMap(Node::grant);
   }
 
+  /** The node's zone; empty if it has none. */
+  public String zoneOf(NodeId id) {
+    return find(id).map(node -> node.settings().zone()).orElse("");
+  }
+
+  /** A node without a zone may be anywhere, so it is never known to be in another one. */
+  public boolean areInDifferentZones(NodeId one, NodeId other) {
+    return !zoneOf(one).isEmpty() && !zoneOf(other).isEmpty() && !zoneOf(one).equals(zoneOf(other));
+  }
+
+  /** The zones that have a node, in order of name. */
+  public List<String> zones() {
+    return ids().stream().map(this::zoneOf).filter(z -> !z.isEmpty()).distinct().sorted().toList();
+  }
+
   @Override
   public Iterator<Map.Entry<NodeId, Node>> iterator() {
     return byId.entrySet().iterator();

@@ -17,6 +17,8 @@ import java.util.Optional;
  * @param isolationLimit how long a primary still serves reads while it reaches neither a manager
  *     nor enough standbys to acknowledge a commit. It may have been replaced. Empty means forever
  * @param remoteApply whether a commit also waits until the synchronous standbys have replayed it
+ * @param otherZone whether commits wait only for standbys outside the primary's zone ({@link
+ *     ZonePromise})
  */
 public record Policy(
     int required,
@@ -26,7 +28,8 @@ public record Policy(
     Optional<LeaseTerms> lease,
     Budget budget,
     Optional<Duration> isolationLimit,
-    boolean remoteApply) {
+    boolean remoteApply,
+    boolean otherZone) {
 
   public static final Duration DEFAULT_ISOLATION_LIMIT = Duration.ofSeconds(30);
 
@@ -46,6 +49,7 @@ public record Policy(
           Optional.empty(),
           Budget.DEFAULT,
           Optional.of(DEFAULT_ISOLATION_LIMIT),
+          false,
           false);
 
   /** Commits do not wait for standbys. */
@@ -58,6 +62,7 @@ public record Policy(
           Optional.empty(),
           Budget.DEFAULT,
           Optional.of(DEFAULT_ISOLATION_LIMIT),
+          false,
           false);
 
   /**
@@ -178,9 +183,16 @@ public record Policy(
         limit -> extra.isPositive() ? longer(limit, SHORTEST_ISOLATION_LIMIT.plus(extra)) : limit);
   }
 
+  /** A fallback that no operator has asked for must not end the promise of another zone. */
+  public AsyncFallbackPolicy fallbackInForce() {
+    return otherZone && asyncFallback instanceof AsyncFallbackPolicy.BySize
+        ? new AsyncFallbackPolicy.Never()
+        : asyncFallback;
+  }
+
   /** How long commits wait for missing standbys in a cluster of so many; empty means for ever. */
   public Optional<Duration> fallbackAfter(int standbys) {
-    return asyncFallback
+    return fallbackInForce()
         .waitWith(standbys)
         .map(wait ->
             asyncFallback instanceof AsyncFallbackPolicy.BySize
@@ -203,12 +215,41 @@ public record Policy(
 
   public Policy withLossBound(long bytes) {
     return new Policy(
-        required, asyncFallback, bytes, times, lease, budget, isolationLimit, remoteApply);
+        required,
+        asyncFallback,
+        bytes,
+        times,
+        lease,
+        budget,
+        isolationLimit,
+        remoteApply,
+        otherZone);
+  }
+
+  public Policy withOtherZone(boolean promised) {
+    return new Policy(
+        required,
+        asyncFallback,
+        lossBoundBytes,
+        times,
+        lease,
+        budget,
+        isolationLimit,
+        remoteApply,
+        promised);
   }
 
   public Policy withBudget(Budget terms) {
     return new Policy(
-        required, asyncFallback, lossBoundBytes, times, lease, terms, isolationLimit, remoteApply);
+        required,
+        asyncFallback,
+        lossBoundBytes,
+        times,
+        lease,
+        terms,
+        isolationLimit,
+        remoteApply,
+        otherZone);
   }
 
   public Policy withLease(LeaseTerms terms) {
@@ -220,7 +261,8 @@ public record Policy(
         Optional.of(terms),
         budget,
         isolationLimit,
-        remoteApply);
+        remoteApply,
+        otherZone);
   }
 
   public Policy {

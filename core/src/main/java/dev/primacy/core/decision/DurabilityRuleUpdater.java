@@ -6,6 +6,7 @@ import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.ReplicatedCommand.ActivateRule;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.durability.DurabilityRule;
@@ -52,12 +53,14 @@ final class DurabilityRuleUpdater {
   private final ClusterView view;
   private final PrimaryEpoch primaryEpoch;
   private final ObservedServer.Primary primary;
+  private final ZonePromise zones;
 
   private DurabilityRuleUpdater(
       ClusterView view, PrimaryEpoch primaryEpoch, ObservedServer.Primary primary) {
     this.view = view;
     this.primaryEpoch = primaryEpoch;
     this.primary = primary;
+    this.zones = new ZonePromise(view.state());
   }
 
   static Decision decide(ClusterView view) {
@@ -142,22 +145,32 @@ final class DurabilityRuleUpdater {
       node.grant().filter(a -> !next.contains(a) && mayEnter(a)).ifPresent(next::add);
     }
     next.removeIf(a -> view.state().pauses().names(a.node()));
+    boolean mayDegrade = mayDegrade() || mayDegradeForPause(current);
+    // After a fallback, standbys in the primary's zone are better than none.
+    boolean ownZoneCounts =
+        (mayDegrade || zones.hasFallenBack()) && next.stream().noneMatch(this::keepsZonePromise);
+    next.removeIf(a -> !ownZoneCounts && !keepsZonePromise(a));
     if (next.size() >= required) {
       return DurabilityRule.any(required, newestPerNode(withoutClosed(next, required)));
     }
     // Fewer than W standbys are better than none, also on the way back from a reduced W.
-    if (next.size() >= current.required() || mayDegrade() || mayDegradeForPause(current)) {
+    // One standby in another zone is better than W in the primary's own.
+    if (next.size() >= current.required()
+        || mayDegrade
+        || (zones.hasFallenBack() && !ownZoneCounts)) {
       return next.isEmpty()
           ? DurabilityRule.NONE_REQUIRED
           : DurabilityRule.any(next.size(), newestPerNode(next));
     }
     // There are too few standbys for W, and commits may not continue without them. So the standbys
-    // stay in the rule, because they may come back. Four kinds leave even if none remains: a
+    // stay in the rule, because they may come back. Five kinds leave even if none remains: a
     // standby whose acknowledgements are false, one whose grant is void, which the log would
-    // refuse, one whose data must be replaced first, and one that prevents this.
+    // refuse, one in the primary's zone if another zone is promised, one whose data must be
+    // replaced first, and one that prevents this.
     boolean preventsCopy = isCopyPrevented();
     current.syncStandbys().stream()
         .filter(a -> isCurrent(a) && !acknowledgesFalsely(a))
+        .filter(a -> ownZoneCounts || keepsZonePromise(a))
         .filter(a -> !NodeAdmission.needsCopy(view, a.node()))
         .filter(a -> !(preventsCopy && isDead(a)))
         .forEach(next::add);
@@ -196,6 +209,10 @@ final class DurabilityRuleUpdater {
         .filter(a ->
             grants.stream().noneMatch(b -> b.node().equals(a.node()) && b.number() > a.number()))
         .toList();
+  }
+
+  private boolean keepsZonePromise(SyncStandbyGrant a) {
+    return zones.allows(primaryEpoch.primary(), a.node());
   }
 
   private boolean isDead(SyncStandbyGrant a) {

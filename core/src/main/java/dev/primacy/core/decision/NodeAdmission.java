@@ -12,6 +12,7 @@ import dev.primacy.core.cluster.ReplicatedCommand.MeasureLoss;
 import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
 import dev.primacy.core.cluster.ReplicatedCommand.Register;
 import dev.primacy.core.cluster.ReplicatedCommand.UpdateSettings;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.durability.PrimaryEpoch;
@@ -239,9 +240,12 @@ public final class NodeAdmission {
    * left to acknowledge the marker.
    */
   private static boolean isConfirmable(ClusterView view) {
+    ZonePromise zones = new ZonePromise(view.state());
+    NodeId primary = view.state().primaryEpochs().getLast().primary();
     long admitted =
         view.state().nodes().byId().entrySet().stream()
             .filter(e -> e.getValue().grant().isPresent())
+            .filter(e -> zones.allows(primary, e.getKey()) || zones.hasFallenBack())
             .filter(e -> e.getValue().settings().acknowledge())
             .filter(e -> !view.state().isOutOfService(e.getKey()))
             .filter(e -> view.report(e.getKey()).filter(r -> r.facts().fsync()).isPresent())

@@ -89,8 +89,12 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
               ? "this weakens durability: commits wait for no standby, so they can be lost with the primary"
               : "this weakens durability: fewer standbys hold each commit when it is acknowledged");
     }
-    Optional<Duration> earlier = from.asyncFallback().waitWith(standbys);
-    to.asyncFallback()
+    if (from.otherZone() && !to.otherZone()) {
+      warnings.add(
+          "this weakens durability: commits no longer wait for another zone, so they can be lost with the primary's zone");
+    }
+    Optional<Duration> earlier = from.fallbackInForce().waitWith(standbys);
+    to.fallbackInForce()
         .waitWith(standbys)
         .filter(
             wait -> to.required() > 0 && earlier.map(old -> wait.compareTo(old) < 0).orElse(true))

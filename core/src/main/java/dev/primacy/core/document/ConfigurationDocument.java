@@ -16,6 +16,7 @@ import static dev.primacy.core.document.ConfigurationKeys.MAX_DATA_LOSS;
 import static dev.primacy.core.document.ConfigurationKeys.MAX_IN_A_ROW;
 import static dev.primacy.core.document.ConfigurationKeys.MAX_VERIFY_AGE;
 import static dev.primacy.core.document.ConfigurationKeys.ON_MANAGERS_LOST;
+import static dev.primacy.core.document.ConfigurationKeys.OTHER_ZONE;
 import static dev.primacy.core.document.ConfigurationKeys.PARAMETERS;
 import static dev.primacy.core.document.ConfigurationKeys.REMOTE_APPLY;
 import static dev.primacy.core.document.ConfigurationKeys.RESTORE_COMMAND;
@@ -80,6 +81,7 @@ public final class ConfigurationDocument {
           case AsyncFallbackPolicy.After(Duration limit) -> Units.formatTime(limit);
         });
     put(REMOTE_APPLY, String.valueOf(policy.remoteApply()));
+    put(OTHER_ZONE, String.valueOf(policy.otherZone()));
   }
 
   private void putBackup(BackupSettings backup) {
@@ -126,7 +128,8 @@ public final class ConfigurationDocument {
             : Optional.empty(),
         new Policy.Budget(Integer.parseInt(text(MAX_IN_A_ROW)), Policy.Budget.DEFAULT.calm()),
         Units.parseTime(text(ISOLATION_LIMIT)),
-        Boolean.parseBoolean(text(REMOTE_APPLY)));
+        Boolean.parseBoolean(text(REMOTE_APPLY)),
+        Boolean.parseBoolean(text(OTHER_ZONE)));
   }
 
   private AsyncFallbackPolicy fallback() {

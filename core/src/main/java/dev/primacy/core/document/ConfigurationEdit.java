@@ -4,6 +4,8 @@ import static dev.primacy.core.document.ConfigurationKeys.INITDB;
 import static dev.primacy.core.document.ConfigurationKeys.LEASE_WITHOUT_WATCHDOG;
 import static dev.primacy.core.document.ConfigurationKeys.MAX_DATA_LOSS;
 import static dev.primacy.core.document.ConfigurationKeys.ON_MANAGERS_LOST;
+import static dev.primacy.core.document.ConfigurationKeys.OTHER_ZONE;
+import static dev.primacy.core.document.ConfigurationKeys.STANDBYS;
 
 import dev.primacy.core.cluster.ClusterConfiguration;
 import java.util.ArrayList;
@@ -60,6 +62,7 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
     setKeys(document, problems);
     if (problems.isEmpty()) {
       leaseProblem(document).ifPresent(problems::add);
+      zoneProblem(document).ifPresent(problems::add);
       sizeProblem(document).ifPresent(problems::add);
     }
     if (hasDatabase) {
@@ -192,6 +195,16 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
                     + MAX_DATA_LOSS
                     + " above 0: the primary may have written WAL that no manager has seen,"
                     + " so with 0 no standby could ever take over"));
+  }
+
+  private Optional<String> zoneProblem(ConfigurationDocument document) {
+    return document.policy().otherZone() && document.policy().required() == 0
+        ? Optional.of(
+            problem(
+                written(STANDBYS).isPresent() ? STANDBYS : OTHER_ZONE,
+                "commits cannot wait for another zone and for no standby; set %s=false, or %s=1"
+                    .formatted(OTHER_ZONE, STANDBYS)))
+        : Optional.empty();
   }
 
   private static Optional<String> sizeProblem(ConfigurationDocument document) {

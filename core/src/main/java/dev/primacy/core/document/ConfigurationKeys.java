@@ -22,6 +22,7 @@ public final class ConfigurationKeys {
   public static final String STANDBYS = "synchronous.standbys";
   public static final String FALLBACK = "synchronous.fallback";
   public static final String REMOTE_APPLY = "synchronous.remote_apply";
+  public static final String OTHER_ZONE = "synchronous.other_zone";
   public static final String RESTORE_COMMAND = "backup.restore_command";
   public static final String MAX_ARCHIVE_DELAY = "backup.max_archive_delay";
   public static final String VERIFY_COMMAND = "backup.verify_command";
@@ -78,6 +79,7 @@ public final class ConfigurationKeys {
     types.put(
         FALLBACK, ValueType.words("auto", "never").or(ValueType.time(Duration.ofSeconds(1), DAY)));
     types.put(REMOTE_APPLY, ValueType.SWITCH);
+    types.put(OTHER_ZONE, ValueType.SWITCH);
     types.put(RESTORE_COMMAND, ValueType.TEXT);
     types.put(MAX_ARCHIVE_DELAY, ValueType.time(Duration.ofSeconds(1), DAY));
     types.put(VERIFY_COMMAND, ValueType.TEXT);

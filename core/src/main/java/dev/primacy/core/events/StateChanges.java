@@ -7,6 +7,7 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.Pauses;
 import dev.primacy.core.cluster.RebuildReason;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
@@ -69,8 +70,23 @@ final class StateChanges {
     if (!rule.equals(rule(before))) {
       rule.ifPresent(log);
     }
+    zonePromise();
     if (before.failoversLeft() <= 0 && after.failoversLeft() > 0) {
       log.accept(info("automatic failovers happen without an added delay again"));
+    }
+  }
+
+  private void zonePromise() {
+    ZonePromise now = new ZonePromise(after);
+    if (now.isBroken() == new ZonePromise(before).isBroken()) {
+      return;
+    }
+    if (now.isBroken()) {
+      log.accept(
+          warning(
+              "synchronous.other_zone is not in force until a standby in another zone has caught up, so the loss of the primary's zone can lose commits"));
+    } else if (now.isMade() && after.hasHadPrimary()) {
+      log.accept(info("synchronous.other_zone is in force: every commit waits for another zone"));
     }
   }
 

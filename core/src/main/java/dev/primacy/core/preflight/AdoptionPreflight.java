@@ -2,6 +2,7 @@ package dev.primacy.core.preflight;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalFacts;
@@ -44,7 +45,9 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     NO_PRIMARY,
     SEVERAL_PRIMARIES,
     /** See {@link #syncStandbysWithoutAgent}. */
-    SYNC_STANDBY_WITHOUT_AGENT
+    SYNC_STANDBY_WITHOUT_AGENT,
+    /** Commits wait for standbys now, but {@code synchronous.other_zone} allows none of them. */
+    NO_STANDBY_IN_OTHER_ZONE
   }
 
   /** What was found on one node. */
@@ -127,9 +130,15 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     if (systemId().isEmpty()) {
       return Optional.of(primaries().size() > 1 ? Obstacle.SEVERAL_PRIMARIES : Obstacle.NO_PRIMARY);
     }
-    return syncStandbysWithoutAgent().isEmpty()
-        ? Optional.empty()
-        : Optional.of(Obstacle.SYNC_STANDBY_WITHOUT_AGENT);
+    if (!syncStandbysWithoutAgent().isEmpty()) {
+      return Optional.of(Obstacle.SYNC_STANDBY_WITHOUT_AGENT);
+    }
+    return state.isObserved()
+            && state.policy().otherZone()
+            && requiredNow() > 0
+            && firstSyncStandbys().isEmpty()
+        ? Optional.of(Obstacle.NO_STANDBY_IN_OTHER_ZONE)
+        : Optional.empty();
   }
 
   public Finding finding(NodeId id) {
@@ -236,6 +245,8 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     return requiredNow() == 0 || view.state().policy().required() == 0
         ? List.of()
         : with(Finding.STANDBY).stream()
+            .filter(
+                id -> primary().stream().allMatch(p -> new ZonePromise(view.state()).allows(p, id)))
             .filter(id ->
                 view.report(id)
                     .filter(r -> r.settings().acknowledge() && r.facts().fsync())

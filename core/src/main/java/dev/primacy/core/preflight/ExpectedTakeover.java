@@ -2,6 +2,7 @@ package dev.primacy.core.preflight;
 
 import dev.primacy.core.candidate.FailoverDelay;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
@@ -55,7 +56,7 @@ public record ExpectedTakeover(
         Duration.ZERO,
         Duration.ZERO,
         target,
-        followers,
+        new ZonePromise(view.state()).firstStandbys(target, followers),
         PrimaryChoiceResult.required(view.state(), true, followers.size()));
   }
 }

@@ -6,6 +6,7 @@ import dev.primacy.core.candidate.FailoverCandidate;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
@@ -84,11 +85,12 @@ public record FailoverReadiness(
         view.state().operation() instanceof Operation.Steady
             || view.state().operation() instanceof Operation.PreparingSwitchover;
     return settled
-        ? view.state().primaryEpoch().map(primaryEpoch -> of(view, primaryEpoch))
+        ? view.state().primaryEpoch().map(primaryEpoch -> without(view, primaryEpoch, List.of()))
         : Optional.empty();
   }
 
-  private static FailoverReadiness of(ClusterView view, PrimaryEpoch primaryEpoch) {
+  /** What would happen if these nodes were lost together with the primary. */
+  static FailoverReadiness without(ClusterView view, PrimaryEpoch primaryEpoch, List<NodeId> lost) {
     TreeMap<NodeId, Obstacle> obstacles = new TreeMap<>();
     view.state().nodes().ids().stream()
         .filter(node -> !node.equals(primaryEpoch.primary()))
@@ -96,7 +98,7 @@ public record FailoverReadiness(
             obstacle(view, primaryEpoch, node).ifPresent(found -> obstacles.put(node, found)));
     List<FailoverCandidate> standbys =
         FailoverCandidate.potential(view).stream()
-            .filter(c -> !c.node().equals(primaryEpoch.primary()))
+            .filter(c -> !c.node().equals(primaryEpoch.primary()) && !lost.contains(c.node()))
             .filter(c -> isStandby(view.report(c.node())))
             .toList();
     if (view.state().isPaused()) {
@@ -118,6 +120,7 @@ public record FailoverReadiness(
         ExpectedTakeover.ofFailover(
             view, best.get().node(), PrimaryChoiceResult.followers(view, best.get(), standbys));
     return takeover.followers().size() < takeover.required()
+            && !new ZonePromise(view.state()).mayFallBack()
         ? blocked(Blocker.TOO_FEW_TO_ACKNOWLEDGE, obstacles)
         : new FailoverReadiness(
             Optional.empty(),
@@ -204,7 +207,13 @@ public record FailoverReadiness(
     if (!StandbySettingsCheck.of(view, id).isEmpty()) {
       return Optional.of(Obstacle.SETTINGS_TOO_LOW);
     }
-    return primaryEpoch.newestRule().rule().isAsync() || primaryEpoch.newestRule().rule().names(id)
+    // A standby that only its zone keeps out of the rule is promoted if it holds the most WAL.
+    boolean isInOwnZone =
+        node.settings().acknowledge()
+            && !new ZonePromise(view.state()).allows(primaryEpoch.primary(), id);
+    return primaryEpoch.newestRule().rule().isAsync()
+            || primaryEpoch.newestRule().rule().names(id)
+            || isInOwnZone
         ? Optional.empty()
         : Optional.of(
             node.settings().acknowledge()

@@ -1,11 +1,14 @@
 package dev.primacy.core.preflight;
 
+import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.view.ClusterView;
+import java.util.List;
 
 /** What happens to writes if one node is paused. For the primary, that is after a switchover. */
 public enum NodePausePreflight {
@@ -32,12 +35,27 @@ public enum NodePausePreflight {
             .count();
     boolean enough =
         isPrimary
-            ? rule.isAsync() || others > rule.required()
+            ? rule.isAsync()
+                || (state.policy().otherZone() ? leavesOtherZones(view) : others > rule.required())
             : !rule.names(node) || others >= rule.required();
     if (enough) {
       return WRITES_CONTINUE;
     }
     return allowsFallback(state) ? DURABILITY_FALLS : WRITES_STOP;
+  }
+
+  /** Whether each standby, as the next primary, would have enough of the others in other zones. */
+  private static boolean leavesOtherZones(ClusterView view) {
+    ClusterState state = view.state();
+    List<NodeId> standbys =
+        state.nodes().ids().stream()
+            .filter(id -> !state.pauses().names(id) && PrimaryChoiceResult.mayAcknowledge(view, id))
+            .filter(id -> FailoverReadiness.keepsUp(view, id))
+            .toList();
+    ZonePromise zones = new ZonePromise(state);
+    return !standbys.isEmpty()
+        && standbys.stream()
+            .allMatch(next -> zones.allowed(next, standbys).size() >= state.policy().required());
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.primacy.core.preflight;
 
 import dev.primacy.core.candidate.PrimaryChoiceResult;
+import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
@@ -31,19 +32,34 @@ public final class PolicyChangePreflight {
     Policy now = view.state().policy();
     boolean asksMore =
         next.required() > now.required()
-            || (next.required() > 0 && next.remoteApply() && !now.remoteApply());
+            || (next.required() > 0 && next.remoteApply() && !now.remoteApply())
+            || (next.otherZone() && (!now.otherZone() || (mayFallBack(now) && !mayFallBack(next))));
     if (!asksMore || !view.state().hasHadPrimary()) {
       return Optional.empty();
     }
     String asked =
         "synchronous.standbys="
             + next.required()
-            + (next.remoteApply() ? " with synchronous.remote_apply" : "");
-    List<NodeId> standbys = standbys(view);
+            + (next.remoteApply() ? " with synchronous.remote_apply" : "")
+            + (next.otherZone() ? " with synchronous.other_zone" : "");
+    List<String> unplaced =
+        view.state().nodes().ids().stream()
+            .filter(node -> next.otherZone() && view.state().nodes().zoneOf(node).isEmpty())
+            .map(NodeId::name)
+            .toList();
+    if (!unplaced.isEmpty()) {
+      return Optional.of(
+          "synchronous.other_zone needs the zone of every node. Set agent.tags.zone for %s, then: primacy reload %s"
+              .formatted(String.join(", ", unplaced), view.state().id()));
+    }
+    List<NodeId> standbys = standbys(view, next);
     if (standbys.size() < next.required()) {
       return Optional.of(
-          "%s needs more standbys than the %d that may acknowledge commits, so writes would stop. Add a node first"
-              .formatted(asked, standbys.size()));
+          "%s needs more standbys than the %d that may acknowledge commits, so writes would stop. Add a node %sfirst"
+              .formatted(
+                  asked,
+                  standbys.size(),
+                  next.otherZone() ? "in another zone than the primary " : ""));
     }
     if (!(view.state().operation() instanceof Operation.Steady)
         || view.runningPrimary().isEmpty()) {
@@ -80,6 +96,13 @@ public final class PolicyChangePreflight {
       notes.add(
           "commits need every standby: writes stop while any node is down, also after a failover. To limit that, set synchronous.fallback to a time");
     }
+    if (next.otherZone() && mayFallBack(next) && !(now.otherZone() && mayFallBack(now))) {
+      notes.add(
+          "synchronous.fallback has a time: when the other zones are missing for so long, commits no longer wait for them");
+    } else if (next.otherZone() && !now.otherZone() && view.state().nodes().zones().size() == 2) {
+      notes.add(
+          "the nodes are in only two zones, so writes stop while either is lost. Add a node in a third zone, or set synchronous.fallback to a time");
+    }
     if (next.remoteApply() != now.remoteApply()) {
       notes.add(
           "synchronous.remote_apply applies to new sessions. Let open ones connect again (PgBouncer: RECONNECT)");
@@ -101,17 +124,23 @@ public final class PolicyChangePreflight {
     return notes;
   }
 
+  private static boolean mayFallBack(Policy policy) {
+    return policy.asyncFallback() instanceof AsyncFallbackPolicy.After;
+  }
+
   private static boolean needsEveryNode(ClusterView view, Policy policy) {
     return policy.required() > 0
         && view.state().hasHadPrimary()
-        && policy.required() >= standbys(view).size()
+        && policy.required() >= standbys(view, policy.withOtherZone(false)).size()
         && policy.fallbackAfter(view.state().nodes().size() - 1).isEmpty();
   }
 
-  private static List<NodeId> standbys(ClusterView view) {
+  private static List<NodeId> standbys(ClusterView view, Policy policy) {
     NodeId primary = view.state().primaryEpochs().getLast().primary();
     return view.state().nodes().ids().stream()
         .filter(node -> !node.equals(primary) && PrimaryChoiceResult.mayAcknowledge(view, node))
+        .filter(
+            node -> !policy.otherZone() || view.state().nodes().areInDifferentZones(primary, node))
         .toList();
   }
 

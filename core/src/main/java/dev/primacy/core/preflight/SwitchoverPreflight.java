@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.joining;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.ClusterTopology.Phase;
 import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
@@ -140,6 +141,7 @@ public final class SwitchoverPreflight {
       return;
     }
     checkPromotion();
+    checkOtherZones();
     Optional<SyncStandbyGrant> grant = view.state().nodes().grantOf(target);
     Optional<ObservedServer.Walsender> walsender =
         grant.flatMap(a -> primary.walsender(a.applicationName()));
@@ -159,10 +161,17 @@ public final class SwitchoverPreflight {
         OperationProblem.of(heard ? Kind.TARGET_NOT_STREAMING : Kind.TARGET_NOT_RUNNING));
     LoggedDurabilityRule rule = primaryEpoch.newestRule();
     boolean acknowledges = rule.rule().isAsync() || rule.rule().names(target);
+    // The target gets all WAL before it is promoted, so its zone need not keep it from that.
+    boolean isInOwnZone =
+        PrimaryChoiceResult.mayAcknowledge(view, target)
+            && !new ZonePromise(view.state()).allows(primaryEpoch.primary(), target);
     addFinding(
         Check.TARGET_IS_SYNC_STANDBY,
-        acknowledges,
-        target + (acknowledges ? " is" : " is not") + " in the durability rule",
+        acknowledges || isInOwnZone,
+        target
+            + (acknowledges ? " is" : " is not")
+            + " in the durability rule"
+            + (isInOwnZone && !acknowledges ? ", only because of its zone" : ""),
         OperationProblem.of(Kind.TARGET_NOT_SYNC_STANDBY));
     walsender.ifPresent(w -> {
       long behind = primary.flushed().bytesSince(w.replayed());
@@ -185,6 +194,23 @@ public final class SwitchoverPreflight {
                 .formatted(cutOff.stream().map(NodeId::name).collect(joining(", "))),
         OperationProblem.of(Kind.TARGET_NOT_REACHED));
     checkRule(primaryEpoch);
+  }
+
+  private void checkOtherZones() {
+    if (!view.state().policy().otherZone()) {
+      return;
+    }
+    ExpectedTakeover takeover = ExpectedTakeover.ofSwitchover(view, target);
+    long left =
+        takeover.followers().stream().filter(id -> !view.state().pauses().names(id)).count();
+    if (left < takeover.required()) {
+      addFinding(
+          Check.TARGET_MAY_BE_PRIMARY,
+          false,
+          "writes would stop, because commits need %d standbys in another zone than %s, and %d run; check agent.tags.zone, or choose another node"
+              .formatted(takeover.required(), target, left),
+          OperationProblem.of(Kind.TARGET_MUST_NOT_BE_PRIMARY));
+    }
   }
 
   private void checkPromotion() {

@@ -145,6 +145,7 @@ final class PrimaryChoiceResultTest {
                         Policy.QUORUM.lease(),
                         Policy.QUORUM.budget(),
                         Optional.empty(),
+                        false,
                         false))
                 .withPrimary("a")
                 .withStandby("b")
@@ -499,6 +500,7 @@ final class PrimaryChoiceResultTest {
             Policy.QUORUM.lease(),
             Policy.QUORUM.budget(),
             Optional.empty(),
+            false,
             false);
     return aCluster(policy)
         .withPrimary("a")

@@ -132,6 +132,17 @@ final class AdoptionDecisionsTest {
   }
 
   @Test
+  void thePromiseOfAnotherZoneHoldsFromTheFirstRuleOn() {
+    cluster.inZones("x x y").policy(cluster.state().policy().withOtherZone(true));
+    release();
+    assertThat(adopting("").firstSyncStandbys()).isEqualTo(nodes("c"));
+
+    cluster.inZones("x x x");
+    assertThat(adopting("").obstacle())
+        .contains(AdoptionPreflight.Obstacle.NO_STANDBY_IN_OTHER_ZONE);
+  }
+
+  @Test
   void aSynchronousClusterStaysSoAndSubscribersKeepTheirPrimary() {
     var published = TopologyBuilder.of(cluster.view()).primary();
     release();

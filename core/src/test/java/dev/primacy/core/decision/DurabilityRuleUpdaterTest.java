@@ -395,6 +395,7 @@ final class DurabilityRuleUpdaterTest {
         Policy.QUORUM.lease(),
         Policy.QUORUM.budget(),
         Optional.empty(),
+        false,
         false);
   }
 

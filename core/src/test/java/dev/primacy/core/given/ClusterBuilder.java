@@ -123,6 +123,17 @@ public final class ClusterBuilder {
                 s.zone()));
   }
 
+  /** Puts the nodes into these zones, in order of name. A dash stands for no zone. */
+  public ClusterBuilder inZones(String zones) {
+    List<String> each = Texts.words(zones);
+    List<NodeId> ids = state.nodes().ids();
+    for (int i = 0; i < ids.size(); i++) {
+      String zone = each.get(i).replace("-", "");
+      settings(ids.get(i).name(), s -> s.inZone(zone));
+    }
+    return this;
+  }
+
   public ClusterBuilder neverAcknowledges(String name) {
     return settings(
         name,

@@ -29,6 +29,7 @@ public final class Policies {
         usual.lease(),
         usual.budget(),
         usual.isolationLimit(),
-        remoteApply);
+        remoteApply,
+        false);
   }
 }

@@ -127,6 +127,10 @@ record AdoptionPlans(AdoptionPreflight found) {
                               .collect(Collectors.joining(" and "))
                           + " run as primaries, and each may hold commits of its own",
                       "choose one, save what you need from the rest, and give up their data with --discard NODE");
+              case NO_STANDBY_IN_OTHER_ZONE ->
+                  obstacle(
+                      "synchronous.other_zone is set, but no standby is ready in another zone than the primary",
+                      "check agent.tags.zone on each host, or set that key only after the adoption");
               case SYNC_STANDBY_WITHOUT_AGENT ->
                   obstacle(
                       "commits wait for a standby without an agent: "

@@ -5,6 +5,7 @@ import dev.primacy.api.v1.AdoptionStatus;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.decision.DisplayedNode;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
@@ -102,12 +103,14 @@ public record AdoptionProgress(ClusterView view) {
     }
     List<NodeId> standbys =
         nodes().filter(id -> !id.equals(epoch.primary()) && isAwaited(id)).toList();
+    List<NodeId> allowed = new ZonePromise(view.state()).allowed(epoch.primary(), standbys);
     int required = view.state().policy().required();
     for (NodeId id : standbys) {
       if (DisplayedNode.of(view, id).state() != DisplayedNode.State.STREAMING) {
         missing.add(id + ": it does not stream under its new name yet" + trouble(id));
       } else if (required > 0
-          && required <= standbys.size()
+          && required <= allowed.size()
+          && allowed.contains(id)
           && rule.filter(r -> !r.names(id)).isPresent()) {
         missing.add(id + ": commits do not wait for it yet");
       }

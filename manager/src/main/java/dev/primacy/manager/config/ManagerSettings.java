@@ -17,19 +17,21 @@ import java.util.Optional;
  *     may vote
  * @param peers all managers of the group, including this one
  * @param tls this manager's certificate; without it, no connection is secured
+ * @param zone the zone in which it runs; empty if not set
  */
 public record ManagerSettings(
     ManagerId id,
     Path dataDir,
     List<Peer> peers,
     Optional<TlsFiles> tls,
-    Duration electionTimeout) {
+    Duration electionTimeout,
+    String zone) {
 
   public static final Duration DEFAULT_ELECTION_TIMEOUT = ElectionTimeout.DEFAULT.value();
 
   /** Settings with the default limits of Raft. */
   public ManagerSettings(ManagerId id, Path dataDir, List<Peer> peers, Optional<TlsFiles> tls) {
-    this(id, dataDir, peers, tls, DEFAULT_ELECTION_TIMEOUT);
+    this(id, dataDir, peers, tls, DEFAULT_ELECTION_TIMEOUT, "");
   }
 
   /**
@@ -46,6 +48,13 @@ public record ManagerSettings(
     if (peers.stream().noneMatch(peer -> peer.id().equals(id))) {
       throw new IllegalArgumentException("manager " + id + " is not listed in manager.peers");
     }
+  }
+
+  /** Returns these settings with this zone, unless they have one. */
+  public ManagerSettings withDefaultZone(String other) {
+    return zone.isEmpty()
+        ? new ManagerSettings(id, dataDir, peers, tls, electionTimeout, other)
+        : this;
   }
 
   /** This manager's own entry among the peers. */

@@ -66,14 +66,16 @@ public final class ManagerStatusMapper {
     all.put(
         settings.id(),
         self.apply(
-            base(settings.id(), Optional.of(settings.self().api())).setVersion(BuildVersion.TEXT)));
+            base(settings.id(), Optional.of(settings.self().api()))
+                .setVersion(BuildVersion.TEXT)
+                .setZone(settings.zone())));
     return List.copyOf(all.values());
   }
 
   private static ManagerStatus other(ManagerStatus.Builder base, Optional<PingResponse> answer) {
     return answer
         .map(a -> {
-          ManagerStatus.Builder status = base.setVersion(a.getVersion());
+          ManagerStatus.Builder status = base.setVersion(a.getVersion()).setZone(a.getZone());
           return a.getWaits().isEmpty()
               ? status.setRole(role(a.getLeading())).setApplied(a.getApplied()).build()
               : status.setRole(ManagerRole.MANAGER_ROLE_WAITING).setWaits(a.getWaits()).build();

@@ -257,6 +257,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
         PingResponse.newBuilder()
             .setManager(settings.id().name())
             .setVersion(BuildVersion.TEXT)
+            .setZone(settings.zone())
             .setWaits(why())
             .addAllFounding(founding.configured())
             .build());

@@ -36,6 +36,7 @@ import java.util.function.Supplier;
 public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase {
 
   private final ManagerId self;
+  private final String zone;
   private final Optional<TlsFiles> tls;
   private final List<String> configured;
   private final JoinedGroup membership;
@@ -52,6 +53,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
       RequestRouter router,
       Runnable leaveGroup) {
     this.self = settings.id();
+    this.zone = settings.zone();
     this.tls = settings.tls();
     this.configured = settings.peers().stream().map(peer -> peer.id().name()).toList();
     this.membership = membership;
@@ -67,6 +69,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
     PingResponse.Builder response =
         PingResponse.newBuilder()
             .setManager(self.name())
+            .setZone(zone)
             .setLeading(log.role() == LogStatus.Role.LEADER)
             .setApplied(log.applied())
             .setVersion(BuildVersion.TEXT)

@@ -22,6 +22,7 @@ import static dev.primacy.metrics.ManagerMetric.CLUSTER_SYNC_STANDBYS;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_SYNC_STANDBYS_STREAMING;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_VERDICT;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_WAITING;
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_ZONE_PROMISE_BROKEN;
 import static dev.primacy.metrics.ManagerMetric.PAUSE_END;
 import static dev.primacy.metrics.ManagerMetric.PAUSE_START;
 
@@ -30,6 +31,7 @@ import dev.primacy.api.v1.Pause;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ClusterTopology;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.decision.DisplayedNode;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
@@ -152,6 +154,7 @@ final class ClusterGauges {
     int required = primaryEpoch.rules().stream().mapToInt(r -> r.rule().required()).min().orElse(0);
     page.set(CLUSTER_RULE_REQUIRED, required, cluster);
     page.set(CLUSTER_DEGRADED, required < view.state().policy().required(), cluster);
+    page.set(CLUSTER_ZONE_PROMISE_BROKEN, new ZonePromise(view.state()).isBroken(), cluster);
     DurabilityRule active = activeRule(primaryEpoch);
     page.set(CLUSTER_SYNC_STANDBYS, active.syncStandbys().size(), cluster);
     view.runningPrimary()

@@ -113,7 +113,11 @@ public record StatusQueries(
               .map(view -> CompletableFuture.supplyAsync(() -> warnings(view), threads))
               .toList();
       for (int i = 0; i < found.size(); i++) {
-        response.getClustersBuilder(i).addAllWarnings(found.get(i).join());
+        ClusterStatus.Builder each = response.getClustersBuilder(i);
+        each.addAllWarnings(found.get(i).join())
+            .addAllZoneLosses(
+                ZoneLosses.of(
+                    clusters.snapshot(each.getName()).view(), response.getManagersList()));
       }
     }
     return response.build();

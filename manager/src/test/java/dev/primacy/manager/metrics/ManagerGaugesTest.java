@@ -131,6 +131,15 @@ final class ManagerGaugesTest {
   }
 
   @Test
+  void aRuleThatNamesThePrimarysZoneBreaksThePromise() {
+    ClusterBuilder zoned =
+        aCluster(Policy.QUORUM.withOtherZone(true)).withPrimary("a").withStandby("b");
+    String metric = "primacy_cluster_zone_promise_broken";
+    assertThat(page(Role.LEADER, zoned.inZones("x y")).value(metric, CLUSTER)).isZero();
+    assertThat(page(Role.LEADER, zoned.inZones("x x")).value(metric, CLUSTER)).isEqualTo(1);
+  }
+
+  @Test
   void aClusterThatIsAsynchronousByChoiceIsNotDegraded() {
     ClusterBuilder async = aCluster(Policy.ASYNC).withPrimary("a").withStandby("b");
     assertThat(page(Role.LEADER, async).value("primacy_cluster_durability_degraded", CLUSTER))

@@ -89,11 +89,16 @@ public record ClusterUnderTest(LocalCluster cluster, Optional<HostNetworkNamespa
 
   /** Like {@link #killHost}, but the host gives no answer, and its connections are not closed. */
   public Repair cutPower(NodeId node) {
-    Cut cut = cut(node, Direction.BOTH);
-    Repair start = killHost(node);
+    return cutPower(List.of(node));
+  }
+
+  /** The same for several hosts. All are cut off before the first process ends. */
+  Repair cutPower(List<NodeId> nodes) {
+    List<Cut> cuts = nodes.stream().map(node -> cut(node, Direction.BOTH)).toList();
+    List<Repair> starts = nodes.stream().map(this::killHost).toList();
     return () -> {
-      cut.close();
-      start.apply();
+      cuts.forEach(Cut::close);
+      starts.forEach(Repair::apply);
     };
   }
 

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 
 /**
  * A network of simulated hosts on this machine. Each host is a network namespace, and all are
@@ -129,6 +130,66 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
     command.addAll(List.of("nft", "-f", "-"));
     SetupCommand.require(command, "table inet cut {\n" + direction.chains + "\n}\n");
     return () -> at(host, "nft", "delete", "table", "inet", "cut");
+  }
+
+  /**
+   * Gives each zone a bridge of its own, far from the others. VDE's wirefilter delays the packets,
+   * because not every kernel has netem. The caller is half as far from each zone.
+   *
+   * @param zones the zone of each host
+   * @param directory for the sockets of VDE
+   */
+  Cut spread(List<String> zones, Duration roundTrip, Path directory) throws IOException {
+    List<Process> relays = new ArrayList<>();
+    Cut end =
+        () -> {
+          IntStream.range(0, zones.size())
+              .forEach(host -> here("ip", "link", "set", "host" + host, "master", BRIDGE));
+          relays.forEach(Process::destroyForcibly);
+        };
+    try {
+      for (String zone : zones.stream().distinct().toList()) {
+        // A round trip passes the links of two zones, each in both directions.
+        link(zone, roundTrip.dividedBy(4), directory, relays);
+      }
+      for (int host = 0; host < zones.size(); host++) {
+        here("ip", "link", "set", "host" + host, "master", "zone-" + zones.get(host));
+      }
+      return end;
+    } catch (IOException | RuntimeException e) {
+      end.close();
+      throw e;
+    }
+  }
+
+  private static void link(String zone, Duration delay, Path directory, List<Process> relays)
+      throws IOException {
+    String bridge = "zone-" + zone;
+    String inner = "inner-" + zone;
+    String outer = "outer-" + zone;
+    here("ip", "link", "add", bridge, "up", "type", "bridge");
+    here("ip", "tuntap", "add", inner, "mode", "tap");
+    here("ip", "tuntap", "add", outer, "mode", "tap");
+    here("ip", "link", "set", inner, "master", bridge, "up");
+    here("ip", "link", "set", outer, "master", BRIDGE, "up");
+    // Both programs end when their input is closed, so they do not outlive this process.
+    Path socket = directory.resolve(bridge);
+    relays.add(
+        new ProgramRunner(
+                List.of("vde_switch", "--hub", "--tap", inner, "--sock", socket.toString()))
+            .start());
+    long deadline = System.nanoTime() + LIMIT.toNanos();
+    while (!Files.exists(socket.resolve("ctl"))) {
+      if (deadline - System.nanoTime() < 0) {
+        throw new IllegalStateException("vde_switch has not started for zone " + zone);
+      }
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+    }
+    relays.add(
+        new ProgramRunner(
+                List.of(
+                    "wirefilter", "-v", socket + ":tap://" + outer, "-d", "" + delay.toMillis()))
+            .start());
   }
 
   private static void here(String... command) {

@@ -143,6 +143,11 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
     return new RealCluster(nodes, false, false, storageSetup);
   }
 
+  /** Each node is on a host that can be cut off. */
+  static RealCluster onHosts(StorageSetup storageSetup, int nodes) {
+    return new RealCluster(nodes, false, true, storageSetup);
+  }
+
   /** Each node is on a host that can be cut off. Commits wait for no standby, under a lease. */
   static RealCluster leasedOnHosts(int nodes) {
     return new RealCluster(nodes, true, true, StorageSetup.NONE);

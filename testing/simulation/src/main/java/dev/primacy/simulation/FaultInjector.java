@@ -187,7 +187,7 @@ final class FaultInjector {
    * Switches a host on or off. Its peers are not notified: their connections wait for data that
    * never comes.
    */
-  private void power(SimulatedAgent agent, boolean on) {
+  void power(SimulatedAgent agent, boolean on) {
     String node = agent.node().name();
     others(node, true).forEach(o -> link(node, o, true, true, !on));
     agent.power(on);

@@ -79,7 +79,8 @@ public final class Invariants {
         new NothingReadVanishes(),
         new TimelinesAreUnique(),
         new LateDataAreNotReplaced(),
-        new NobodyAcknowledgesWhatItLacks());
+        new NobodyAcknowledgesWhatItLacks(),
+        new CommitsReachAnotherZone());
   }
 
   /** I1: in one epoch of one generation, at most one node is ever ordered to be primary. */

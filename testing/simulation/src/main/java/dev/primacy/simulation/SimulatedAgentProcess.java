@@ -2,7 +2,6 @@ package dev.primacy.simulation;
 
 import static dev.primacy.core.safeguard.Safeguard.STOP_AT_LEASE_EXPIRY;
 
-import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.node.AgentAction;
 import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.node.AgentLoop;
@@ -64,7 +63,7 @@ final class SimulatedAgentProcess {
     NodeController controller =
         new NodeController(
             agent.node(),
-            NodeSettings.at(Network.address(agent.node().name())),
+            world.settingsOf(agent.node()),
             agent.stateFile(),
             agent.leaseFile(),
             incarnation,

@@ -4,7 +4,6 @@ import static dev.primacy.core.safeguard.Safeguard.RECOVERY_FENCES_OLD_MANAGERS;
 import static dev.primacy.core.safeguard.Safeguard.RECOVERY_WAITS_FOR_MISSING_NODES;
 
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
-import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.node.AgentReport;
@@ -133,7 +132,7 @@ final class SimulatedManagerDirectoryLoss {
     AgentReport report =
         new AgentReport(
             agent.node(),
-            NodeSettings.at(Network.address(agent.node().name())),
+            world.settingsOf(agent.node()),
             new Incarnation(1, facts.incarnation()),
             agent.stateFile(),
             facts,

@@ -127,9 +127,10 @@ final class SimulatedOperator {
   void changePolicy() {
     Policy first = world.scenario().policy();
     Policy.Times times = first.times();
+    int required = random.below(world.scenario().nodes());
     configure(
         new Policy(
-            random.below(world.scenario().nodes()),
+            required,
             random.oneOf(
                 List.of(
                     new AsyncFallbackPolicy.Never(),
@@ -140,7 +141,8 @@ final class SimulatedOperator {
             random.chance(0.5) ? someLease() : world.raft().state().policy().lease(),
             first.budget(),
             first.isolationLimit().filter(_ -> random.chance(0.5)),
-            random.chance(0.5)));
+            random.chance(0.5),
+            first.otherZone() && required > 0 && random.chance(0.7)));
   }
 
   void changeLease() {
@@ -154,7 +156,8 @@ final class SimulatedOperator {
             someLease(),
             now.budget(),
             now.isolationLimit(),
-            now.remoteApply()));
+            now.remoteApply(),
+            now.otherZone()));
   }
 
   private Optional<LeaseTerms> someLease() {

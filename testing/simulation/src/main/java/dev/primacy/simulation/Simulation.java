@@ -1,6 +1,7 @@
 package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
@@ -11,7 +12,6 @@ import dev.primacy.simulation.search.SimulationResult;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
-import java.util.TreeSet;
 
 /**
  * One run of the simulator. The cluster is bootstrapped, then faults occur for a while. After all
@@ -157,8 +157,10 @@ public final class Simulation {
     }
     PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
     DurabilityRule rule = primaryEpoch.newestRule().rule();
-    int required = Math.min(state.policy().required(), standbys.size());
-    SortedSet<NodeId> wanted = required == 0 ? new TreeSet<>() : standbys;
+    List<NodeId> named =
+        new ZonePromise(state).firstStandbys(primaryEpoch.primary(), List.copyOf(standbys));
+    int required = Math.min(state.policy().required(), named.size());
+    List<NodeId> wanted = required == 0 ? List.of() : named;
     return primaryEpoch.rules().size() == 1
         && world.host(primaryEpoch.primary()).isPrimary()
         && standbys.stream().allMatch(n -> state.nodes().grantOf(n).isPresent())

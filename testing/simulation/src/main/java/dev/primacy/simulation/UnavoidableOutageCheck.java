@@ -2,6 +2,7 @@ package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
@@ -23,6 +24,9 @@ final class UnavoidableOutageCheck {
   }
 
   boolean holds() {
+    if (!world.raft().isLost() && lacksOtherZones(world.raft().state())) {
+      return true;
+    }
     if (isIntact()) {
       return false;
     }
@@ -47,7 +51,20 @@ final class UnavoidableOutageCheck {
    */
   private boolean areTooFew(ClusterState state) {
     return world.present().size() - 1 < state.policy().required()
-        && state.policy().asyncFallback().waitWith(state.nodes().size() - 1).isEmpty();
+        && state.policy().fallbackInForce().waitWith(state.nodes().size() - 1).isEmpty();
+  }
+
+  /** Whether commits must wait for more standbys than are left outside the primary's zone. */
+  private boolean lacksOtherZones(ClusterState state) {
+    ZonePromise zones = new ZonePromise(state);
+    return zones.isMade()
+        && !zones.mayFallBack()
+        && state
+            .primary()
+            .filter(primary -> world.agent(primary).isPowered())
+            .filter(primary ->
+                zones.allowed(primary, world.present()).size() < state.policy().required())
+            .isPresent();
   }
 
   private boolean isBeyondProof(ClusterState state) {

@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.CreateCluster;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
+import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.control.Controller;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
@@ -205,6 +206,10 @@ final class World implements GlobalObserver {
 
   Scenario scenario() {
     return scenario;
+  }
+
+  NodeSettings settingsOf(NodeId node) {
+    return NodeSettings.at(Network.address(node.name())).inZone(scenario.zoneOf(node.name()));
   }
 
   EventScheduler clock() {

@@ -2,6 +2,7 @@ package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentMemory;
@@ -58,7 +59,7 @@ public final class Stage {
         && primaryEpoch().rules().size() == 1
         && primaryEpoch().newestRule().rule().required() == required
         && primaryEpoch().newestRule().rule().syncStandbys().size()
-            == (required == 0 ? 0 : nodes - 1)
+            == (required == 0 ? 0 : new ZonePromise(state).allowed(primary(), standbys()).size())
         && standbys().stream().allMatch(node -> logged(node).grant().isPresent());
   }
 

@@ -11,6 +11,7 @@ import java.util.List;
  * The parameters of one simulated run: the size and speed of the simulated cluster, and the faults
  * that may occur. Times are in microseconds.
  *
+ * @param zones over how many zones the nodes are spread in turn; 0 if they have none
  * @param meanFaultInterval mean time between two faults
  * @param targetedFaultChance probability of a fault right after an entry of the log
  * @param savesEvery how often a manager saves how far each node has come
@@ -22,6 +23,7 @@ public record Scenario(
     long seed,
     int nodes,
     int managers,
+    int zones,
     Policy policy,
     SimulatedDurations pace,
     Safeguards safeguards,
@@ -57,6 +59,16 @@ public record Scenario(
   public AgentLoop.Pace agentPace() {
     Duration beat = Duration.ofNanos(heartbeat * 1000);
     return new AgentLoop.Pace(beat, beat.dividedBy(5), beat.dividedBy(5), beat);
+  }
+
+  /** Returns the zone of a node or a manager, by the number in its name. */
+  public String zoneOf(String name) {
+    return zones == 0 ? "" : "z" + Integer.parseInt(name.substring(1)) % zones;
+  }
+
+  /** Like {@link #drawn}, but commits must wait for another one of two or three zones. */
+  public static Scenario drawnInZones(long seed) {
+    return ScenarioDraft.wide(seed).promisesZones(2 + (int) (seed % 2)).build();
   }
 
   /** Creates a scenario from the seed. Each has a few kinds of faults, at its own rates. */

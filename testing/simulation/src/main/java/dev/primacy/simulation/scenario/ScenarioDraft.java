@@ -50,6 +50,7 @@ public final class ScenarioDraft {
   private final SeededRandom random;
   private int nodes;
   private int managers;
+  private int zones;
   private int required;
   private AsyncFallbackPolicy degrade;
   private long lossBound;
@@ -257,6 +258,13 @@ public final class ScenarioDraft {
     return this;
   }
 
+  /** Spreads the nodes over so many zones, and lets commits wait for another one. */
+  public ScenarioDraft promisesZones(int number) {
+    zones = number;
+    required = Math.max(1, required);
+    return this;
+  }
+
   public ScenarioDraft required(int number) {
     required = number;
     return this;
@@ -350,6 +358,7 @@ public final class ScenarioDraft {
         seed,
         nodes,
         managers,
+        zones,
         new Policy(
             Math.min(nodes - 1, required),
             degrade,
@@ -358,7 +367,8 @@ public final class ScenarioDraft {
             lease,
             budget,
             isolationLimit,
-            false),
+            false,
+            zones > 0),
         pace(),
         safeguards,
         random.between(100, 1000),

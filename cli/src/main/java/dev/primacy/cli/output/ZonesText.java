@@ -1,0 +1,123 @@
+package dev.primacy.cli.output;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.ManagerRole;
+import dev.primacy.api.v1.ManagerStatus;
+import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.ZoneLoss;
+import dev.primacy.api.v1.ZoneLossOutcome;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Tells operators whether commits reach another zone, and what the loss of each zone would do. */
+final class ZonesText {
+  private ZonesText() {}
+
+  /** Returns what breaks {@code synchronous.other_zone} now, or would stop writes under it. */
+  static List<String> problems(ClusterStatus cluster) {
+    List<String> lines = new ArrayList<>();
+    if (cluster.getDurability().getZonePromiseBroken()) {
+      lines.add(
+          "synchronous.other_zone is not in force, so the loss of the primary's zone can lose commits. It is in force as soon as a standby in another zone has caught up; start or add one");
+    }
+    if (cluster.getPolicy().getOtherZone()) {
+      for (String node : nodesWithoutZone(cluster)) {
+        lines.add(
+            "%s has no zone, so no commit may wait for it, and as the primary it could not commit. Set agent.tags.zone on its host, then: primacy reload %s"
+                .formatted(node, cluster.getName()));
+      }
+    }
+    return lines;
+  }
+
+  /** Returns the way out while commits wait for another zone. */
+  static Optional<String> wayOut(ClusterStatus cluster) {
+    boolean hasFallenBack =
+        cluster.getDurability().getZonePromiseBroken()
+            && cluster.getPolicy().getAsyncFallback().hasAfter();
+    return cluster.getPolicy().getOtherZone() && !hasFallenBack
+        ? Optional.of(
+            "only standbys outside the primary's zone count; to go on within one zone: primacy config set %s synchronous.other_zone=false"
+                .formatted(cluster.getName()))
+        : Optional.empty();
+  }
+
+  /** Names those for which the lines on the loss of each zone may be wrong. */
+  static Optional<String> unplaced(ClusterStatus cluster, List<ManagerStatus> managers) {
+    List<String> names = new ArrayList<>(nodesWithoutZone(cluster));
+    managers.stream()
+        .filter(m -> m.getZone().isEmpty() && m.getRole() != ManagerRole.MANAGER_ROLE_UNREACHABLE)
+        .forEach(m -> names.add("manager " + m.getId()));
+    return names.isEmpty() || cluster.getZoneLossesCount() == 0
+        ? Optional.empty()
+        : Optional.of(
+            "no zone is known for %s, so the loss of a zone may do more harm than shown; set agent.tags.zone or manager.zone"
+                .formatted(String.join(", ", names)));
+  }
+
+  private static List<String> nodesWithoutZone(ClusterStatus cluster) {
+    return cluster.getNodesList().stream()
+        .filter(node -> node.getZone().isEmpty())
+        .map(NodeStatus::getName)
+        .toList();
+  }
+
+  static boolean isHarmless(ZoneLoss loss, int managers) {
+    return (loss.getOutcome() == ZoneLossOutcome.ZONE_LOSS_OUTCOME_WRITES_CONTINUE
+            || loss.getOutcome() == ZoneLossOutcome.ZONE_LOSS_OUTCOME_FAILOVER)
+        && !loss.getCommitsAtRisk()
+        && keepsMajority(loss, managers);
+  }
+
+  private static boolean keepsMajority(ZoneLoss loss, int managers) {
+    return 2 * loss.getManagersLeft() > managers;
+  }
+
+  static String of(ClusterStatus cluster, ZoneLoss loss, int managers) {
+    return "if zone %s is lost, %s; %s; %d of %d managers are left%s%s"
+        .formatted(
+            loss.getZone(),
+            writes(loss),
+            loss.getCommitsAtRisk()
+                ? "acknowledged commits can be lost"
+                : "no acknowledged commit is lost",
+            loss.getManagersLeft(),
+            managers,
+            keepsMajority(loss, managers) ? "" : ", too few for a failover",
+            remedies(cluster, loss, managers));
+  }
+
+  private static String writes(ZoneLoss loss) {
+    return switch (loss.getOutcome()) {
+      case ZONE_LOSS_OUTCOME_WRITES_CONTINUE -> "writes continue";
+      case ZONE_LOSS_OUTCOME_FAILOVER -> "writes continue after an automatic failover";
+      case ZONE_LOSS_OUTCOME_FALLBACK ->
+          "writes continue after %ssynchronous.fallback, with less durability"
+              .formatted(loss.getHasPrimary() ? "an automatic failover and " : "");
+      case ZONE_LOSS_OUTCOME_TOO_FEW_STANDBYS -> "writes stop for lack of synchronous standbys";
+      case ZONE_LOSS_OUTCOME_NO_CANDIDATE -> "writes stop until an operator forces a failover";
+      case ZONE_LOSS_OUTCOME_NO_MAJORITY -> "writes stop for lack of managers";
+      case ZONE_LOSS_OUTCOME_UNSPECIFIED, UNRECOGNIZED ->
+          "the outcome is unknown to this version of primacy";
+    };
+  }
+
+  private static String remedies(ClusterStatus cluster, ZoneLoss loss, int managers) {
+    StringBuilder text = new StringBuilder();
+    if (loss.getCommitsAtRisk() && !cluster.getPolicy().getOtherZone()) {
+      text.append(". To let commits wait for another zone: primacy config set ")
+          .append(cluster.getName())
+          .append(cluster.getPolicy().getRequired() == 0 ? " synchronous.standbys=1" : "")
+          .append(" synchronous.other_zone=true");
+    }
+    if (loss.getOutcome() == ZoneLossOutcome.ZONE_LOSS_OUTCOME_TOO_FEW_STANDBYS) {
+      text.append(
+          ". Start or add a standby in a further zone, or set synchronous.fallback to a time");
+    }
+    if (!keepsMajority(loss, managers)) {
+      text.append(". Run managers in three zones");
+    }
+    return text.toString();
+  }
+}

@@ -1,0 +1,75 @@
+package dev.primacy.cli.output;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.ManagerRole;
+import dev.primacy.api.v1.Phase;
+import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.api.v1.ZoneLossOutcome;
+import dev.primacy.cli.terminal.TerminalCapabilities;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+final class ZonesTextTest {
+  private final StatusResponse.Builder status = StatusResponse.newBuilder();
+  private final ClusterStatus.Builder cluster = status.addClustersBuilder();
+
+  @BeforeEach
+  void promise() {
+    status.addManagersBuilder().setId("m1").setRole(ManagerRole.MANAGER_ROLE_LEADER);
+    cluster.setName("orders").setPhase(Phase.PHASE_STEADY).setPrimary("n1");
+    cluster.getPolicyBuilder().setRequired(1).setOtherZone(true);
+    cluster.getDurabilityBuilder().setRule("1 of (n2_2)").setRequired(1).addSyncStandbys("n2");
+    cluster.addNodesBuilder().setName("n1").setZone("a");
+  }
+
+  @Test
+  void aBrokenPromiseIsAProblemInCheckAndStatus() {
+    assertThat(CheckText.of(status.build()).problems()).isEmpty();
+
+    cluster.getDurabilityBuilder().setZonePromiseBroken(true);
+
+    assertThat(CheckText.of(status.build()).problems())
+        .singleElement()
+        .asString()
+        .contains("synchronous.other_zone is not in force");
+    assertThat(String.join("\n", StatusText.of(cluster.build(), TerminalCapabilities.PLAIN)))
+        .contains("needs attention", "commits wait for 1 of (n2)\n", "other_zone is not in force");
+  }
+
+  @Test
+  void aNodeWithoutAZoneIsAProblem() {
+    cluster.addNodesBuilder().setName("n2");
+
+    assertThat(CheckText.of(status.build()).problems())
+        .singleElement()
+        .asString()
+        .contains("n2 has no zone");
+  }
+
+  @Test
+  void theLossOfTheManagersMajorityIsAWarningEvenIfWritesContinue() {
+    cluster
+        .addZoneLossesBuilder()
+        .setZone("b")
+        .setOutcome(ZoneLossOutcome.ZONE_LOSS_OUTCOME_WRITES_CONTINUE);
+
+    List<String> lines = CheckText.of(status.build()).lines(TerminalCapabilities.PLAIN, false);
+
+    assertThat(lines)
+        .filteredOn(line -> line.startsWith("warning"))
+        .satisfiesExactly(
+            line -> assertThat(line).contains("zone b", "too few for a failover"),
+            line -> assertThat(line).contains("no zone is known for manager m1"));
+  }
+
+  @Test
+  void waitingWritesNameTheWayOut() {
+    cluster.getCommitWaitBuilder().setRequired(1);
+
+    assertThat(StalledCommitsText.of(cluster.build()).getLast())
+        .endsWith("primacy config set orders synchronous.other_zone=false");
+  }
+}
