@@ -1,5 +1,8 @@
 package dev.primacy.manager.rpc;
 
+import java.io.IOException;
+import com.google.protobuf.WireFormat;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
@@ -27,84 +30,74 @@ final class ControlCharacterFilter implements ServerInterceptor {
   private static final Pattern CONTROL = Pattern.compile("[\\p{Cntrl}\\x80-\\x9F&&[^\\n\\t]]");
   private static final String REPLACEMENT = "\uFFFD";
 
-  // Reading all fields of every report by reflection took a third of a busy manager's time.
-  private static final Map<Descriptor, List<FieldDescriptor>> TEXT_FIELDS =
-      new ConcurrentHashMap<>();
-
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    boolean isStream = !call.getMethodDescriptor().getType().clientSendsOneMessage();
     return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
-      private @Nullable Message last;
-
       @Override
       @SuppressWarnings("unchecked") // a message of the same type
       public void onMessage(Q message) {
-        if (message instanceof Message sent) {
-          Message cleaned = clean(sent, last == null ? sent.getDefaultInstanceForType() : last);
-          last = isStream ? cleaned : null;
-          super.onMessage((Q) cleaned);
-        } else {
-          super.onMessage(message);
-        }
+        super.onMessage(message instanceof Message sent ? (Q) clean(sent) : message);
       }
     };
   }
 
   /** Returns the same object if it contains no control character, as almost always. */
   static Message clean(Message message) {
-    return clean(message, message.getDefaultInstanceForType());
+    try {
+      return hasControl(
+              CodedInputStream.newInstance(message.toByteArray()), message.getDescriptorForType())
+          ? (Message) replaced(message)
+          : message;
+    } catch (IOException e) {
+      throw new IllegalStateException("protobuf cannot read what it has written", e);
+    }
   }
 
-  /** Skips the parts that equal those of {@code known}, which is clean. A report changes little. */
-  static Message clean(Message message, Message known) {
-    if (message.equals(known)) {
-      return message;
-    }
-    Message.Builder cleaned = null;
-    for (FieldDescriptor field :
-        TEXT_FIELDS.computeIfAbsent(
-            message.getDescriptorForType(), ControlCharacterFilter::textFields)) {
-      if (!field.hasPresence() || message.hasField(field)) {
-        Object sent = message.getField(field);
-        Object value =
-            sent instanceof Message part
-                ? clean(part, (Message) known.getField(field))
-                : clean(sent);
-        if (!value.equals(sent)) {
-          cleaned = cleaned == null ? message.toBuilder() : cleaned;
-          cleaned.setField(field, value);
+  /** Reading the fields of every report by reflection took a quarter of a busy manager's time. */
+  private static boolean hasControl(CodedInputStream in, Descriptor type) throws IOException {
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      FieldDescriptor field =
+          WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED
+              ? type.findFieldByNumber(WireFormat.getTagFieldNumber(tag))
+              : null;
+      if (field != null && field.getJavaType() == JavaType.STRING) {
+        if (hasControl(in.readString())) {
+          return true;
         }
+      } else if (field != null && field.getJavaType() == JavaType.MESSAGE) {
+        int outer = in.pushLimit(in.readRawVarint32());
+        if (hasControl(in, field.getMessageType())) {
+          return true;
+        }
+        in.popLimit(outer);
+      } else {
+        in.skipField(tag);
       }
     }
-    return cleaned == null ? message : cleaned.build();
+    return false;
   }
 
-  private static List<FieldDescriptor> textFields(Descriptor type) {
-    return type.getFields().stream().filter(field -> mayHoldText(field, new HashSet<>())).toList();
+  private static boolean hasControl(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      char each = text.charAt(i);
+      if (Character.isISOControl(each) && each != '\n' && each != '\t') {
+        return true;
+      }
+    }
+    return false;
   }
 
-  private static boolean mayHoldText(FieldDescriptor field, Set<Descriptor> visited) {
-    return field.getJavaType() == JavaType.STRING
-        || (field.getJavaType() == JavaType.MESSAGE
-            && visited.add(field.getMessageType())
-            && field.getMessageType().getFields().stream().anyMatch(f -> mayHoldText(f, visited)));
-  }
-
-  private static Object clean(Object value) {
+  private static Object replaced(Object value) {
     return switch (value) {
-      case String text -> CONTROL.matcher(text).find() ? replace(text) : text;
-      case Message message -> clean(message);
-      case List<?> list -> {
-        List<?> cleaned = list.stream().map(ControlCharacterFilter::clean).toList();
-        yield cleaned.equals(list) ? list : cleaned;
+      case String text -> CONTROL.matcher(text).replaceAll(REPLACEMENT);
+      case List<?> list -> list.stream().map(ControlCharacterFilter::replaced).toList();
+      case Message message -> {
+        Message.Builder cleaned = message.toBuilder();
+        message.getAllFields().forEach((field, sent) -> cleaned.setField(field, replaced(sent)));
+        yield cleaned.build();
       }
       default -> value;
     };
-  }
-
-  private static String replace(String text) {
-    return CONTROL.matcher(text).replaceAll(REPLACEMENT);
   }
 }

@@ -43,8 +43,11 @@ class ControlCharacterFilterTest {
   }
 
   @Test
-  void cleansWhatHasChangedSinceTheLastMessage() {
-    assertThat(ControlCharacterFilter.clean(report("a\u0007b"), report("ab")))
-        .isEqualTo(report("a\uFFFDb"));
+  void findsATextBehindNumbersAndOtherMessages() {
+    AgentMessage.Builder sent = report("clean").toBuilder();
+    sent.getReportBuilder().setAskedNanos(7).getDetailsBuilder().addVirtualIps("a\u009bb");
+    AgentMessage cleaned = (AgentMessage) ControlCharacterFilter.clean(sent.build());
+    sent.getReportBuilder().getDetailsBuilder().setVirtualIps(0, "a\uFFFDb");
+    assertThat(cleaned).isEqualTo(sent.build());
   }
 }
