@@ -48,7 +48,7 @@ final class LauncherTest {
 
   @ParameterizedTest(name = "{0}: {1}")
   @CsvSource({
-    "primacy, manager, -Xmx256m, dev.primacy.cli.Main",
+    "primacy, manager, -Xmx640m, dev.primacy.cli.Main",
     "primacy, agent, -Xmx48m, dev.primacy.cli.Main",
     "primacy, topology, -Xmx128m, dev.primacy.cli.Main",
     "primacy-bench, failover, -Xmx2g, dev.primacy.chaos.bench.Bench"
