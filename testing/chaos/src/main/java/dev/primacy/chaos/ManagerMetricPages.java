@@ -10,6 +10,7 @@ import java.net.Proxy;
 import java.net.URI;
 import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -48,6 +49,12 @@ public record ManagerMetricPages(List<String> lines) {
     return linesOf("primacy_subscribers").mapToLong(ManagerMetricPages::value).sum();
   }
 
+  public long clustersWithSilenceLimitAbove(Duration limit) {
+    return linesOf("primacy_cluster_silence_limit_seconds")
+        .filter(line -> Math.round(1000 * exactValue(line)) > limit.toMillis())
+        .count();
+  }
+
   /** Summarizes the intervals between the primary's reports since {@code earlier}. */
   public String reportIntervalsSince(ManagerMetricPages earlier) {
     SortedMap<Double, Long> within = reportsWithinSeconds();
@@ -81,6 +88,10 @@ public record ManagerMetricPages(List<String> lines) {
   }
 
   private static long value(String line) {
-    return Math.round(Double.parseDouble(line.substring(line.lastIndexOf(' '))));
+    return Math.round(exactValue(line));
+  }
+
+  private static double exactValue(String line) {
+    return Double.parseDouble(line.substring(line.lastIndexOf(' ')));
   }
 }

@@ -26,8 +26,12 @@ record FleetFigures(
     long needlessFailovers,
     Optional<String> problem) {
 
-  /** Processor time at rest, in percent of one core. The busiest manager is the first. */
-  record Load(List<Long> managers, long bench) {}
+  /**
+   * Processor time at rest, in percent of one core. The busiest manager is the first.
+   *
+   * @param pace the speed of the simulation, in percent; below 100, agents report too seldom
+   */
+  record Load(List<Long> managers, long bench, long pace) {}
 
   /** The result of freezing a third of the primaries, the real one among them. */
   record Stall(int primaries, Duration realGap, Duration untilAll) {}
@@ -68,7 +72,12 @@ record FleetFigures(
   }
 
   private String verdict() {
-    return "size " + size + problem.map(why -> " does not hold: " + why).orElse(" holds");
+    return "size "
+        + size
+        + problem.map(why -> " does not hold: " + why).orElse(" holds")
+        + (load.pace() < 100
+            ? "; at rest, the simulation ran at " + load.pace() + "% of its speed"
+            : "");
   }
 
   static String seconds(Duration time) {

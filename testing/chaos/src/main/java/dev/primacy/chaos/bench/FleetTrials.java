@@ -11,6 +11,7 @@ import dev.primacy.chaos.MemoryUsage;
 import dev.primacy.chaos.bench.FleetFigures.Load;
 import dev.primacy.chaos.bench.FleetFigures.Stall;
 import dev.primacy.chaos.fleet.Fleet;
+import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.document.ConfigurationKeys;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
@@ -38,7 +39,7 @@ import java.util.stream.Stream;
 final class FleetTrials implements AutoCloseable {
 
   private static final Duration STEP = Duration.ofSeconds(40);
-  private static final Duration GROWTH = Duration.ofMinutes(3);
+  private static final Duration GROWTH = Duration.ofMinutes(2);
   private static final Duration ANSWER = Duration.ofSeconds(10);
   private static final Duration POLL = Duration.ofMillis(10);
   private static final Duration STATUS_POLL = Duration.ofMillis(500);
@@ -57,6 +58,7 @@ final class FleetTrials implements AutoCloseable {
   private MemoryUsage memory = MemoryUsage.NONE;
   private ClusterStatus realStatus = ClusterStatus.getDefaultInstance();
   private int realFaults;
+  private Duration lost = Duration.ZERO;
 
   FleetTrials(LocalCluster real, PrintStream out) throws SQLException {
     this.real = real;
@@ -99,7 +101,7 @@ final class FleetTrials implements AutoCloseable {
     do {
       int next = Math.min(size, (size() / ADDED_AT_ONCE + 1) * ADDED_AT_ONCE);
       while (size() < next) {
-        require(!deadline.hasPassed(), "there was no time left to add more");
+        require(!deadline.hasPassed(), "adding more had taken %d s".formatted(GROWTH.toSeconds()));
         fleet.add(create("simulated-%04d".formatted(size())));
       }
       awaitHealthy(ALL);
@@ -125,6 +127,7 @@ final class FleetTrials implements AutoCloseable {
         Stream.concat(Stream.of(ProcessHandle.current().pid()), real.managerPids().stream())
             .toList();
     List<Duration> before = pids.stream().map(FleetTrials::processorTime).toList();
+    Duration lostBefore = fleet.lostTime();
     long began = System.nanoTime();
     var _ = Deadline.in(rest).await(STATUS_POLL, () -> false);
     long nanos = System.nanoTime() - began;
@@ -135,7 +138,9 @@ final class FleetTrials implements AutoCloseable {
             .toList();
     say("the load is measured");
     return new Load(
-        percent.stream().skip(1).sorted(Comparator.reverseOrder()).toList(), percent.getFirst());
+        percent.stream().skip(1).sorted(Comparator.reverseOrder()).toList(),
+        percent.getFirst(),
+        100 - Math.round(100.0 * fleet.lostTime().minus(lostBefore).toNanos() / nanos));
   }
 
   private static Duration processorTime(long pid) {
@@ -148,10 +153,14 @@ final class FleetTrials implements AutoCloseable {
     require(status(ALL).size() == size(), "the managers did not answer a request for the status");
     Duration status = since(began);
     began = System.nanoTime();
-    int lines = ManagerMetricPages.of(real).lines().size();
+    ManagerMetricPages pages = ManagerMetricPages.of(real);
     say(
         "the status took %s; the three metrics pages took %s, and have %d lines"
-            .formatted(seconds(status), seconds(since(began)), lines));
+            .formatted(seconds(status), seconds(since(began)), pages.lines().size()));
+    long slow = pages.clustersWithSilenceLimitAbove(Policy.Times.DEFAULT.silent());
+    if (slow > 0) {
+      say("in %d, reports were so late that a silent primary gets more time".formatted(slow));
+    }
   }
 
   private Duration crashes(int count) throws IOException, SQLException {
@@ -253,12 +262,13 @@ final class FleetTrials implements AutoCloseable {
     }
   }
 
-  /** Reports the end of a step. If the simulation is late, the managers see slow hosts. */
+  /** Reports the end of a step. If the simulation loses time, the managers see slow hosts. */
   private void say(String what) {
     memory = memory.orMore(MemoryUsage.of(real));
+    Duration before = lost;
+    lost = fleet.lostTime();
     out.printf(
-        "%4d clusters: %s (simulation up to %s late)%n",
-        size(), what, seconds(fleet.takeLongestDelay()));
+        "%4d clusters: %s (the simulation lost %s)%n", size(), what, seconds(lost.minus(before)));
   }
 
   private static Duration since(long nanos) {

@@ -29,14 +29,14 @@ import java.util.concurrent.locks.LockSupport;
 public final class Fleet implements AutoCloseable {
 
   private static final Duration TICK = Duration.ofMillis(2);
-  // A thread that is behind must still take the managers' messages.
-  private static final long LONGEST_STEP_MICROS = 10_000;
+  // Time beyond this is lost. A real agent does not make up for missed reports either.
+  private static final long LONGEST_STEP_MICROS = 50_000;
 
   private final LocalClusterLayout plan;
   private final EventScheduler clock = new EventScheduler();
   private final Queue<Runnable> inbox = new ConcurrentLinkedQueue<>();
   private final List<FleetCluster> clusters = new ArrayList<>();
-  private final AtomicLong longestDelayMicros = new AtomicLong();
+  private final AtomicLong lostMicros = new AtomicLong();
   private final Thread thread = Thread.ofPlatform().name("fleet").daemon().unstarted(this::run);
   private volatile boolean isRunning = true;
 
@@ -83,12 +83,12 @@ public final class Fleet implements AutoCloseable {
     return clusters.stream().mapToLong(FleetCluster::needlessFailovers).sum();
   }
 
-  /** Returns how far the simulated time has been behind the real one since the last call. */
-  public Duration takeLongestDelay() {
+  /** Returns how much time the simulation has lost so far, because its thread was too slow. */
+  public Duration lostTime() {
     if (!thread.isAlive()) {
       throw new IllegalStateException("the thread of the simulated clusters has ended");
     }
-    return Duration.ofNanos(longestDelayMicros.getAndSet(0) * 1000);
+    return Duration.ofNanos(lostMicros.get() * 1000);
   }
 
   /** Runs {@code task} on the thread that owns all servers and agents. */
@@ -119,8 +119,8 @@ public final class Fleet implements AutoCloseable {
       for (Runnable task = inbox.poll(); task != null; task = inbox.poll()) {
         clock.after(0, task);
       }
-      long behind = (System.nanoTime() - began) / 1000 - clock.micros();
-      longestDelayMicros.accumulateAndGet(behind, Math::max);
+      long behind = (System.nanoTime() - began) / 1000 - lostMicros.get() - clock.micros();
+      lostMicros.addAndGet(Math.max(0, behind - LONGEST_STEP_MICROS));
       clock.runUntil(clock.micros() + Math.min(behind, LONGEST_STEP_MICROS));
       if (behind < LONGEST_STEP_MICROS) {
         LockSupport.parkNanos(TICK.toNanos());
