@@ -35,7 +35,7 @@ argument_specs:
         type: dict
         default: {}
       primacy_tags:
-        description: Properties of the node, such as its zone. The zone is also that of a manager on this host.
+        description: Properties of the node, such as its zone or its upstream. The zone is also that of a manager on this host.
         type: dict
         default: {}
       primacy_postgres:

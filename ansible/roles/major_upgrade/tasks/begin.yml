@@ -61,7 +61,8 @@
   primacy.postgresql.major_upgrade_step:
     step: stop
     given:
-      standbys: "{{ ansible_play_hosts_all | length - 1 }}"
+      # The primary does not see cascading standbys.
+      standbys: "{{ ansible_play_hosts_all | length - 1 - primacy_status_of_cluster.nodes | map(attribute='upstream', default='') | select | list | length }}"
   register: primacy_stopped
   ignore_errors: true
   ignore_unreachable: true

@@ -82,6 +82,8 @@ public final class NodeStatusMapper {
     behind(view.state(), detailsOf(id, details))
         .filter(_ -> !builder.getObserved())
         .ifPresent(finding -> builder.getDetailsBuilder().addFindings(finding));
+    UpstreamFinding.present(view, id).ifPresent(upstream -> builder.setUpstream(upstream.name()));
+    UpstreamFinding.of(view, id).ifPresent(found -> builder.getDetailsBuilder().addFindings(found));
     problem(view, id, details).ifPresent(builder::setTrouble);
     shown
         .end()
@@ -230,7 +232,8 @@ public final class NodeStatusMapper {
 
   /** Returns what an agent needs for the health checks of load balancers. */
   public static NodeStanding standing(
-      ClusterState state, NodeId node, Optional<AgentReport> ofPrimary) {
+      ClusterState state, AgentReport own, Optional<AgentReport> ofPrimary) {
+    NodeId node = own.node();
     NodeStanding.Builder standing =
         NodeStanding.newBuilder()
             .setEpoch(state.epoch().number())
@@ -244,8 +247,12 @@ public final class NodeStatusMapper {
     standing.setOtherPrimary(!standing.getConfirmedPrimary());
     if (ofPrimary.isPresent()
         && ofPrimary.get().server() instanceof ObservedServer.Primary primary) {
-      DisplayedNode.Lag.of(state, node, primary)
-          .ifPresent(lag -> standing.setWriteLagBytes(lag.write()));
+      Optional<DisplayedNode.Lag> found =
+          own.server() instanceof ObservedServer.Standby standby && standby.cascades()
+              ? Optional.of(DisplayedNode.Lag.ofReport(primary.flushed(), standby))
+                  .filter(_ -> primary.lineage().contains(standby.end()))
+              : DisplayedNode.Lag.of(state, node, primary);
+      found.ifPresent(lag -> standing.setWriteLagBytes(lag.write()));
     }
     state
         .confirmed()

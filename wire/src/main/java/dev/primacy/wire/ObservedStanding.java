@@ -23,7 +23,7 @@ public final class ObservedStanding {
    */
   public static NodeStanding of(ClusterState state, AgentReport own, List<AgentReport> reports) {
     NodeStanding.Builder standing =
-        NodeStatusMapper.standing(state, own.node(), Optional.empty()).toBuilder()
+        NodeStatusMapper.standing(state, own, Optional.empty()).toBuilder()
             .setObserved(true)
             .setOtherPrimary(false);
     Optional<AgentReport> other =

@@ -180,7 +180,8 @@ public final class OrderMapper {
     return new Goal.BeStandby(
         standby.getUpstream(),
         ValueMapper.read(standby.getSyncStandbyGrant()),
-        new MaxWalEndToFollow(ValueMapper.read(standby.getFollowLimit().getLineage()), limit));
+        new MaxWalEndToFollow(ValueMapper.read(standby.getFollowLimit().getLineage()), limit),
+        standby.hasPrimary() ? Optional.of(standby.getPrimary()) : Optional.empty());
   }
 
   private static BePrimary write(Goal.BePrimary primary) {
@@ -204,7 +205,9 @@ public final class OrderMapper {
     var limit =
         FollowLimit.newBuilder().setLineage(ValueMapper.write(standby.followLimit().lineage()));
     standby.followLimit().limit().map(Lsn::value).ifPresent(limit::setLimit);
-    return BeStandby.newBuilder()
+    var builder = BeStandby.newBuilder();
+    standby.primary().ifPresent(builder::setPrimary);
+    return builder
         .setUpstream(standby.upstream())
         .setSyncStandbyGrant(ValueMapper.write(standby.grant()))
         .setFollowLimit(limit)

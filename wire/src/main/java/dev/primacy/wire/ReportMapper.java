@@ -188,14 +188,19 @@ public final class ReportMapper {
   }
 
   private static Upstream upstream(ObservedServer.Upstream upstream) {
-    return Upstream.newBuilder()
-        .setAddress(upstream.address())
-        .setApplicationName(upstream.applicationName())
-        .build();
+    var builder =
+        Upstream.newBuilder()
+            .setAddress(upstream.address())
+            .setApplicationName(upstream.applicationName());
+    upstream.primary().ifPresent(builder::setPrimary);
+    return builder.build();
   }
 
   private static ObservedServer.Upstream upstream(Upstream upstream) {
-    return new ObservedServer.Upstream(upstream.getAddress(), upstream.getApplicationName());
+    return new ObservedServer.Upstream(
+        upstream.getAddress(),
+        upstream.getApplicationName(),
+        upstream.hasPrimary() ? Optional.of(upstream.getPrimary()) : Optional.empty());
   }
 
   private static Server.Standby standby(ObservedServer.Standby standby) {

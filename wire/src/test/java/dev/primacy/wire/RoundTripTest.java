@@ -80,6 +80,11 @@ class RoundTripTest {
         new Goal.BeStandby(
             "pg1:5432", grant, new MaxWalEndToFollow(LINEAGE, Optional.of(END.lsn()))),
         new Goal.BeStandby("pg1:5432", grant, new MaxWalEndToFollow(LINEAGE, Optional.empty())),
+        new Goal.BeStandby(
+            "pg2:5432",
+            grant,
+            new MaxWalEndToFollow(LINEAGE, Optional.empty()),
+            Optional.of("pg1:5432")),
         new Goal.Detached(),
         new Goal.Paused(Goal.Paused.Serving.READS),
         new Goal.PromiseOnly(),

@@ -209,5 +209,7 @@ final class FoundSlots {
     ReplacedSlots replaced = new ReplacedSlots(server.config());
     replaced.share(shared);
     replaced.save(successors);
+    replaced.saveUsed(
+        server.isPrimary() ? "" : server.settings().value(OwnedSettings.PRIMARY_SLOT));
   }
 }

@@ -96,7 +96,7 @@ public final class BacklogKeeper implements AutoCloseable {
           standby
               .upstream()
               .filter(_ -> standby.receiving())
-              .flatMap(u -> Address.parse(u.address()));
+              .flatMap(u -> Address.parse(u.primaryAddress()));
       begin(
           new Situation(incarnation, false, upstream, paused),
           standby.lineage(),

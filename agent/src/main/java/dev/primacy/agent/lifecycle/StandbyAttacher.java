@@ -28,9 +28,9 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * Makes a standby stream WAL from the primary, by setting {@code primary_conninfo}. It is done once
- * the server has loaded the new upstream. It does not wait for the connection, because that would
- * delay the agent's next order; later observations show it.
+ * Makes a standby stream WAL from its upstream, by setting {@code primary_conninfo}. It is done
+ * once the server has loaded the new upstream. It does not wait for the connection, because that
+ * would delay the agent's next order; later observations show it.
  */
 public final class StandbyAttacher {
 
@@ -134,6 +134,7 @@ public final class StandbyAttacher {
     options.put("application_name", effect.upstream().applicationName());
     options.putAll(instance.config().tlsDirectory().options(upstream));
 
-    return new ConnInfo(options);
+    ConnInfo conninfo = new ConnInfo(options);
+    return effect.upstream().primary().map(conninfo::asCascadeOf).orElse(conninfo);
   }
 }

@@ -98,7 +98,10 @@ final class LogicalSlotFindings {
    * @param ofPrimary the primary's failover slots; empty while this standby does not stream
    */
   static List<ServerFinding> ofStandby(
-      SuperuserSession session, List<LogicalSlot> slots, Optional<List<String>> ofPrimary)
+      SuperuserSession session,
+      List<LogicalSlot> slots,
+      Optional<List<String>> ofPrimary,
+      boolean cascades)
       throws SQLException {
     List<String> wanted = ofPrimary.orElse(List.of());
     List<ServerFinding> found = new ArrayList<>();
@@ -112,7 +115,15 @@ final class LogicalSlotFindings {
     List<String> off = session.query(SWITCHED_OFF, row -> row.getString(1));
     boolean works = !SlotSynchronization.workers(session).isEmpty();
     for (String name : wanted) {
-      if (!off.isEmpty()) {
+      if (cascades) {
+        found.add(
+            notCopied(
+                    name,
+                    "PostgreSQL copies no slots to a cascading standby, so other standbys win a tie")
+                .toBuilder()
+                .setWarning(true)
+                .build());
+      } else if (!off.isEmpty()) {
         // The operator may want that, for example on a delayed standby.
         found.add(
             notCopied(name, off.getFirst() + " is off here; remove that setting").toBuilder()

@@ -5,6 +5,7 @@ import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
@@ -131,9 +132,13 @@ public final class LogicalSlotWatch implements AutoCloseable {
       List<LogicalSlot> slots = LogicalSlot.read(session.connection());
       boolean moves = support == SlotSupport.FAILOVER;
       seen = moves ? new Seen(incarnation, slots) : Seen.NOTHING;
-      Optional<Address> upstream =
+      Optional<Upstream> upstream =
           ConnInfo.upstream(state.settings().primaryConninfo())
-              .flatMap(u -> Address.parse(u.address()));
+              .filter(u -> Address.parse(u.address()).isPresent());
+      boolean cascades = upstream.filter(Upstream::isStandby).isPresent();
+      if (cascades) {
+        configure(false, false); // PostgreSQL copies slots only from a primary
+      }
       if (!moves || !state.inRecovery() || upstream.isEmpty()) {
         // Without an upstream, PostgreSQL would log a complaint at each new connection.
         configure(moves && !LogicalSlot.ready(slots).isEmpty(), false);
@@ -149,7 +154,10 @@ public final class LogicalSlotWatch implements AutoCloseable {
         lacking = ofPrimary.stream().filter(name -> !ready.contains(name)).toList();
         publish(
             LogicalSlotFindings.ofStandby(
-                session, slots, state.streaming() ? Optional.of(ofPrimary) : Optional.empty()));
+                session,
+                slots,
+                state.streaming() ? Optional.of(ofPrimary) : Optional.empty(),
+                cascades));
       }
     } catch (SQLException | IOException e) {
       // Other checks report a server that does not answer, or refuses the login.
@@ -162,7 +170,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
 
   /** Lets this standby copy its primary's slots. Returns its own slots afterwards. */
   private List<LogicalSlot> follow(
-      SuperuserSession session, Address upstream, List<LogicalSlot> slots)
+      SuperuserSession session, Upstream upstream, List<LogicalSlot> slots)
       throws SQLException, IOException {
     SlotSynchronization current = synchronization;
     if (current == null || !current.upstream().equals(upstream)) {
@@ -171,7 +179,10 @@ public final class LogicalSlotWatch implements AutoCloseable {
       synchronization = current;
     }
     ofPrimary = current.slotsOfPrimary();
-    if (!isPaused.getAsBoolean() && !isClosed) {
+    boolean mayChange = !isPaused.getAsBoolean() && !isClosed;
+    if (mayChange && upstream.isStandby()) {
+      boolean _ = current.dropOriginals(session, slots, ofPrimary);
+    } else if (mayChange) {
       // Feedback delays vacuum on the primary, so it needs a reason. Only the worker can drop a
       // copy.
       boolean isNeeded = !ofPrimary.isEmpty() || slots.stream().anyMatch(LogicalSlot::synced);

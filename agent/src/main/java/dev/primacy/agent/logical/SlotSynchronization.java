@@ -2,6 +2,7 @@ package dev.primacy.agent.logical;
 
 import dev.primacy.agent.copy.CopySource;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.process.Libc;
@@ -30,19 +31,21 @@ final class SlotSynchronization implements AutoCloseable {
       "select pid from pg_stat_get_activity(null) where backend_type = 'slotsync worker'";
 
   private final LocalInstance instance;
-  private final Address upstream;
+  private final Upstream upstream;
   private final Connection primary;
   private @Nullable SuperuserSession holder;
   private Deadline holdUntil = Deadline.in(Duration.ZERO);
   private int attempts;
 
-  SlotSynchronization(LocalInstance instance, Address upstream) throws SQLException, IOException {
+  SlotSynchronization(LocalInstance instance, Upstream upstream) throws SQLException, IOException {
     this.instance = instance;
     this.upstream = upstream;
-    this.primary = new CopySource(instance.config(), upstream).connect();
+    this.primary =
+        new CopySource(instance.config(), Address.parse(upstream.primaryAddress()).orElseThrow())
+            .connect();
   }
 
-  Address upstream() {
+  Upstream upstream() {
     return upstream;
   }
 
@@ -66,13 +69,8 @@ final class SlotSynchronization implements AutoCloseable {
         || copies.stream().map(LogicalSlot::name).toList().containsAll(wanted)) {
       release();
     }
-    for (LogicalSlot slot : local) {
-      if (slot.failover()
-          && slot.isUnreadOriginal()
-          && wanted.contains(slot.name())
-          && !dropOriginal(session, slot)) {
-        return false;
-      }
+    if (!dropOriginals(session, local, wanted)) {
+      return false;
     }
     attempts = LogicalSlot.ready(copies).equals(wanted) ? 0 : attempts + 1;
     if (attempts > 0 && (attempts <= QUICK_ATTEMPTS || attempts % THEN_EVERY == 0)) {
@@ -81,22 +79,37 @@ final class SlotSynchronization implements AutoCloseable {
     return true;
   }
 
+  /** Returns whether this server is rid of all its own slots that have moved to the primary. */
+  boolean dropOriginals(SuperuserSession session, List<LogicalSlot> local, List<String> wanted)
+      throws SQLException {
+    for (LogicalSlot slot : local) {
+      if (slot.failover()
+          && slot.isUnreadOriginal()
+          && wanted.contains(slot.name())
+          && !dropOriginal(session, slot)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /** Drops a former primary's own slot, because the worker refuses to overwrite it. */
   private boolean dropOriginal(SuperuserSession session, LogicalSlot slot) throws SQLException {
-    holdPosition(slot);
+    if (!upstream.isStandby()) {
+      holdPosition(slot);
+    }
+    Address sender = Address.parse(upstream.address()).orElseThrow();
     String drop =
         // A failover may have begun since the primary was asked. Then this server needs its slot.
         """
         select pg_drop_replication_slot(%s) from pg_stat_wal_receiver
         where status = 'streaming' and sender_host = %s and sender_port = %d
         """
-            .formatted(
-                SqlText.literal(slot.name()), SqlText.literal(upstream.host()), upstream.port());
+            .formatted(SqlText.literal(slot.name()), SqlText.literal(sender.host()), sender.port());
     boolean dropped = !session.query(drop, _ -> true).isEmpty();
     if (dropped) {
       LOGGER.info(
-          "the logical slot {} has moved to the new primary, so a copy replaces it here",
-          slot.name());
+          "the logical slot {} has moved to the new primary, so it is dropped here", slot.name());
     }
     return dropped;
   }

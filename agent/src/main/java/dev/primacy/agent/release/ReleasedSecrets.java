@@ -69,7 +69,7 @@ record ReleasedSecrets(LocalServerSettings config) {
   }
 
   private ConnInfo copyFilesOf(ConnInfo conninfo) throws IOException {
-    Map<String, String> options = new LinkedHashMap<>(conninfo.parameters());
+    Map<String, String> options = new LinkedHashMap<>(conninfo.withoutCascade().parameters());
     options.remove("hostaddr"); // nobody would update it
     for (Map.Entry<String, String> option : options.entrySet()) {
       if (needsPrimacy(option.getValue())) {

@@ -48,7 +48,11 @@ public final class ServerRelease {
   public EffectOutcome run(boolean asPrimary, Deadline deadline) throws IOException, SQLException {
     // The agent may have been away while an operator restored a backup with the same token.
     boolean isRestored = Files.exists(directory.path().resolve("recovery.signal"));
-    return (isRestored ? EffectOutcome.DONE : release(asPrimary, deadline))
+    return (isRestored
+            ? EffectOutcome.DONE
+            : new ReleasedSlots(instance)
+                .leaveCascade(deadline)
+                .then(() -> release(asPrimary, deadline)))
         .then(() -> {
           new FormerUnits(instance.config()).giveBack();
           directory.forgetOwner();

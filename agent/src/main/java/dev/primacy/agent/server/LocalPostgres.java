@@ -23,6 +23,7 @@ import dev.primacy.agent.lifecycle.StandbyPromoter;
 import dev.primacy.agent.lifecycle.UpstreamIpAddress;
 import dev.primacy.agent.lifecycle.UpstreamLogin;
 import dev.primacy.agent.logical.LogicalSlotWatch;
+import dev.primacy.agent.logical.SynchronizedCopies;
 import dev.primacy.agent.rebuild.StandbyRebuilder;
 import dev.primacy.agent.release.ServerRelease;
 import dev.primacy.agent.settings.CatalogReconciler;
@@ -668,8 +669,12 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
               });
       case Detach _ -> new StandbyDetacher(instance, observations).run(deadline);
       case Attach step ->
-          new StandbyAttacher(instance, ipAddress, slots.expectedSlot())
-              .run(step, observations, deadline);
+          (step.upstream().isStandby() && closedEnd().isEmpty()
+                  ? new SynchronizedCopies(instance).remove(deadline)
+                  : EffectOutcome.DONE)
+              .then(() ->
+                  new StandbyAttacher(instance, ipAddress, slots.expectedSlot())
+                      .run(step, observations, deadline));
       case Promote step -> promote(step, deadline);
       case LoadRule step -> load(step, deadline);
       case WriteMarker step -> mark(step);

@@ -2,14 +2,18 @@ package dev.primacy.agent.slots;
 
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ConnInfo;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -22,6 +26,7 @@ import org.slf4j.LoggerFactory;
 public record ReleasedSlots(LocalInstance instance) {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(ReleasedSlots.class);
+  private static final Duration INTERVAL = Duration.ofMillis(50);
 
   /**
    * Drops the slots of the archive and of clones, and a standby's copies. A primary keeps the slot
@@ -50,6 +55,58 @@ public record ReleasedSlots(LocalInstance instance) {
       }
     }
     DurableFiles.delete(data.resolve(ForeignSlotsFile.PATH));
+  }
+
+  /**
+   * Lets a cascading standby stream without a slot, and drops its slots. Without agents, none would
+   * advance on the primary, and the upstream's release may drop the other one at any moment.
+   */
+  public EffectOutcome leaveCascade(Deadline deadline) throws IOException, SQLException {
+    Optional<ObservedServer.Upstream> cascade =
+        instance
+            .directory()
+            .autoConf()
+            .value(OwnedSettings.PRIMARY_CONNINFO)
+            .flatMap(ConnInfo::upstream)
+            .filter(ObservedServer.Upstream::isStandby);
+    if (cascade.isEmpty()) {
+      return EffectOutcome.DONE;
+    }
+    String name = SlotNames.ofApplication(cascade.get().applicationName());
+    return new OwnedSettings(instance)
+        .put(Map.of(OwnedSettings.PRIMARY_SLOT, ""), deadline)
+        .then(() -> {
+          dropOn(cascade.get().address(), true, name, deadline);
+          dropOn(cascade.get().primaryAddress(), false, name, deadline);
+          return EffectOutcome.DONE;
+        });
+  }
+
+  private void dropOn(String server, boolean isStandby, String name, Deadline deadline)
+      throws IOException {
+    boolean isGone;
+    try (UpstreamSlots slots =
+        new UpstreamSlots(instance, Address.parse(server).orElseThrow(), isStandby)) {
+      isGone =
+          deadline
+              .orIn(instance.config().times().effect())
+              .await(
+                  INTERVAL,
+                  () ->
+                      slots
+                          .read()
+                          .filter(all -> all.find(name).filter(Slot::active).isEmpty())
+                          .isPresent());
+      slots.drop(name, "no agent advances it after the release");
+    } catch (SQLException e) {
+      isGone = false;
+    }
+    if (!isGone) {
+      LOGGER.warn(
+          "cannot drop the replication slot {} on {}; drop it by hand, or it keeps WAL",
+          name,
+          server);
+    }
   }
 
   /** Returns this standby's slot if it streams without it, and could use it. */

@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
  * dropped when Primacy's slot for the same node keeps the WAL, and not sooner.
  */
 public record ReplacedSlots(LocalServerSettings config) {
+  private static final String REASON = "its node uses Primacy's slot since the adoption";
 
   /** Saves the names of the old slots, each with that of its successor. */
   public void save(Map<String, String> successors) throws IOException {
@@ -55,7 +56,41 @@ public record ReplacedSlots(LocalServerSettings config) {
     for (Map.Entry<String, String> old : read().entrySet()) {
       if (keepsWal(primary.find(old.getValue()))
           && primary.find(old.getKey()).filter(slot -> !slot.active()).isPresent()) {
-        upstream.drop(old.getKey());
+        upstream.drop(old.getKey(), REASON);
+      }
+    }
+  }
+
+  /** A cascading standby never reads its slot on the primary, but gives it a position. */
+  void dropForCascade(UpstreamSlots primary, UpstreamSlots.Originals originals, String own)
+      throws IOException, SQLException {
+    for (Map.Entry<String, String> old : read().entrySet()) {
+      if (old.getValue().equals(own) && originals.find(own).flatMap(Slot::position).isPresent()) {
+        primary.drop(old.getKey(), REASON);
+      }
+    }
+  }
+
+  /** Saves the slot that this standby has streamed through. It may lie on another standby. */
+  public void saveUsed(String slot) throws IOException {
+    if (slot.isEmpty() || SlotNames.isOwn(slot)) {
+      DurableFiles.delete(usedFile());
+    } else {
+      DurableFiles.ensure(usedFile(), slot);
+    }
+  }
+
+  /**
+   * Drops that slot when the node first cascades, also if it has followed the primary meanwhile.
+   */
+  void dropOnStandby(UpstreamSlots upstream, UpstreamSlots.Originals slots, String own)
+      throws IOException, SQLException {
+    Optional<String> used = DurableFiles.read(usedFile());
+    if (used.isPresent() && keepsWal(slots.find(own))) {
+      if (slots.find(used.get()).isPresent()) {
+        upstream.drop(used.get(), REASON);
+      } else {
+        DurableFiles.delete(usedFile());
       }
     }
   }
@@ -76,7 +111,7 @@ public record ReplacedSlots(LocalServerSettings config) {
   private void drop(LocalSlots local, String name) throws IOException, SQLException {
     Optional<Slot> slot = local.find(name).filter(Slot::isForeign);
     if (slot.isPresent()) {
-      local.drop(slot.get(), "its node uses Primacy's slot since the adoption");
+      local.drop(slot.get(), REASON);
     }
     if (local.find(name).filter(Slot::isForeign).isEmpty()) {
       Map<String, String> rest = read();
@@ -94,6 +129,10 @@ public record ReplacedSlots(LocalServerSettings config) {
         .filter(words -> words.length == 2)
         .forEach(words -> successors.put(words[0], words[1]));
     return successors;
+  }
+
+  private Path usedFile() {
+    return config.stateDir().resolve("used-slot");
   }
 
   private Path file() {

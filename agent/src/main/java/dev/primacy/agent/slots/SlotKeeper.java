@@ -9,6 +9,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.Findings;
@@ -150,7 +151,8 @@ public final class SlotKeeper implements AutoCloseable {
     current = null;
     if (ended != null) {
       ended.over = true;
-      ended.upstream.ifPresent(UpstreamSlots::close);
+      ended.primary.ifPresent(UpstreamSlots::close);
+      ended.cascade.ifPresent(UpstreamSlots::close);
     }
   }
 
@@ -174,7 +176,9 @@ public final class SlotKeeper implements AutoCloseable {
   private final class Rounds {
 
     private final Situation situation;
-    private final Optional<UpstreamSlots> upstream;
+    private final Optional<UpstreamSlots> primary;
+    // The standby that this node streams from.
+    private final Optional<UpstreamSlots> cascade;
     private final String ownName;
     private final PrimarySlots primarySlots = new PrimarySlots(instance.config(), ROWS_HELD);
     private final BackgroundTask task = BackgroundTask.named("slots");
@@ -187,18 +191,24 @@ public final class SlotKeeper implements AutoCloseable {
 
     Rounds(Situation situation) {
       this.situation = situation;
-      this.upstream =
+      this.primary =
           situation
               .upstream()
-              .flatMap(u -> Address.parse(u.address()))
+              .flatMap(u -> Address.parse(u.primaryAddress()))
               .map(address -> new UpstreamSlots(instance, address));
+      this.cascade =
+          situation
+              .upstream()
+              .filter(ObservedServer.Upstream::isStandby)
+              .flatMap(u -> Address.parse(u.address()))
+              .map(address -> new UpstreamSlots(instance, address, true));
       this.ownName =
           situation.upstream().map(u -> SlotNames.ofApplication(u.applicationName())).orElse("");
     }
 
     void asPrimary() throws IOException, SQLException {
       boolean due = task.isDue();
-      task.start(PAUSE, () -> round(false));
+      task.start(PAUSE, () -> round(false, Lsn.ZERO));
       if (due && settled.hasPassed() && !situation.paused()) {
         streaming.clear();
       }
@@ -212,7 +222,7 @@ public final class SlotKeeper implements AutoCloseable {
       waited = waits;
       OwnSlot seen = own.getAndSet(OwnSlot.UNKNOWN);
       if (waits || settled.hasPassed()) {
-        task.start(PAUSE, () -> round(waits));
+        task.start(PAUSE, () -> round(waits, standby.end().lsn()));
       }
       if (seen == OwnSlot.USABLE) {
         streaming.use(ownName, standby);
@@ -221,25 +231,60 @@ public final class SlotKeeper implements AutoCloseable {
       }
     }
 
-    private void round(boolean waits) {
-      Optional<UpstreamSlots.Originals> originals = Optional.empty();
-      Optional<String> failure = Optional.empty();
+    /** Reads the slots of the server that this standby streams from, and looks at its own. */
+    private Optional<UpstreamSlots.Originals> readUpstream(UpstreamSlots upstream, boolean waits)
+        throws SQLException, IOException {
       try {
-        originals = upstream.isPresent() ? upstream.get().read() : Optional.empty();
-        originals.ifPresent(all ->
+        Optional<UpstreamSlots.Originals> slots = upstream.read();
+        slots.ifPresent(all ->
             noteOwn(
                 all.find(ownName).filter(slot -> !slot.active() && !slot.lost()).isPresent(),
                 waits));
-        if (originals.isPresent() && !situation.paused() && !over) {
-          replaced.dropOnUpstream(upstream.orElseThrow(), originals.get());
+        if (slots.isPresent() && !situation.paused() && !over) {
+          if (cascade.isPresent()) {
+            replaced.dropOnStandby(upstream, slots.get(), ownName);
+          } else {
+            replaced.dropOnUpstream(upstream, slots.get());
+          }
         }
+        return slots;
       } catch (SQLException | IOException e) {
-        // A primary that is gone refuses the receiver too. Any other refusal hides the slot's
-        // state.
+        // A server that is gone refuses the receiver too. Any other refusal hides the slot's state.
         if (failures > QUIET_FAILURES
             || !(e instanceof SQLException sql && SuperuserSession.isLost(sql))) {
           noteOwn(false, waits);
         }
+        throw e;
+      }
+    }
+
+    /** Returns the primary's slots. */
+    private Optional<UpstreamSlots.Originals> read(UpstreamSlots ofPrimary, boolean waits, Lsn end)
+        throws SQLException, IOException {
+      if (cascade.isEmpty()) {
+        return readUpstream(ofPrimary, waits);
+      }
+      try {
+        var _ = readUpstream(cascade.get(), waits);
+      } catch (SQLException | IOException e) {
+        LOGGER.debug("the upstream does not show its slots; the next round tries again", e);
+      }
+      Optional<UpstreamSlots.Originals> originals = ofPrimary.read();
+      if (originals.isPresent() && !over) {
+        ofPrimary.move(originals.get(), ownName, end);
+        if (!situation.paused()) {
+          replaced.dropForCascade(ofPrimary, originals.get(), ownName);
+        }
+      }
+      return originals;
+    }
+
+    private void round(boolean waits, Lsn end) {
+      Optional<UpstreamSlots.Originals> originals = Optional.empty();
+      Optional<String> failure = Optional.empty();
+      try {
+        originals = primary.isPresent() ? read(primary.get(), waits, end) : Optional.empty();
+      } catch (SQLException | IOException e) {
         failure = Optional.of("the primary does not show its slots: " + FailureText.of(e));
       }
       synchronized (session) {

@@ -34,7 +34,8 @@ record StreamingSlot(LocalInstance instance) {
     String slot = written();
     if (!slot.isEmpty() && !instance.state().streaming() && set("")) {
       LOGGER.info(
-          "this standby goes without its replication slot {} until the primary has it ready", slot);
+          "this standby goes without its replication slot {} until its upstream has it ready",
+          slot);
     }
   }
 

@@ -5,6 +5,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.session.Queries;
+import dev.primacy.postgres.session.SlotFeedback;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -19,13 +20,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads the slots of one primary for a standby, over a connection that it keeps. */
+/**
+ * Reads the slots of one primary for a standby, over a connection that it keeps. A cascading
+ * standby has a second one, for the standby that it streams from.
+ */
 final class UpstreamSlots implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(UpstreamSlots.class);
   private static final int ANSWER_MILLIS = 3000;
   private static final String SERVER =
-      "select redo_lsn, pg_read_binary_file('%s', 0, 1000000, true), current_setting('archive_mode') <> 'off' from pg_control_checkpoint() where not pg_is_in_recovery()"
+      "select redo_lsn, pg_read_binary_file('%s', 0, 1000000, true), current_setting('archive_mode') <> 'off' from pg_control_checkpoint() where pg_is_in_recovery() = ?"
           .formatted(ForeignSlotsFile.PATH);
 
   /**
@@ -53,16 +57,22 @@ final class UpstreamSlots implements AutoCloseable {
 
   private final LocalInstance instance;
   private final Address address;
+  private final boolean isStandby;
   private @Nullable Connection connection;
   private List<Slot> last = List.of();
   private boolean closed;
 
   UpstreamSlots(LocalInstance instance, Address address) {
+    this(instance, address, false);
+  }
+
+  UpstreamSlots(LocalInstance instance, Address address, boolean isStandby) {
+    this.isStandby = isStandby;
     this.instance = instance;
     this.address = address;
   }
 
-  /** Returns the slots; empty while that server is no primary. */
+  /** Returns the slots; empty while that server has the other role. */
   synchronized Optional<Originals> read() throws SQLException, IOException {
     if (closed) {
       return Optional.empty();
@@ -88,6 +98,7 @@ final class UpstreamSlots implements AutoCloseable {
     try (PreparedStatement server = open.prepareStatement(SERVER);
         PreparedStatement slots = open.prepareStatement(Slot.ALL)) {
       open.setNetworkTimeout(Runnable::run, ANSWER_MILLIS);
+      server.setBoolean(1, isStandby);
       ResultSet row = server.executeQuery();
       if (!row.next()) {
         return Optional.empty();
@@ -110,8 +121,37 @@ final class UpstreamSlots implements AutoCloseable {
     }
   }
 
-  /** Drops a slot that was replaced at an adoption, unless a program reads it. */
-  synchronized void drop(String slot) throws SQLException {
+  /**
+   * Moves the slot of a cascading standby to the end of its WAL. The primary then keeps what the
+   * node would need without its upstream, and no more. All other nodes copy that position.
+   */
+  synchronized void move(Originals originals, String name, Lsn end)
+      throws SQLException, IOException {
+    Optional<Slot> slot = originals.find(name).filter(s -> !s.active() && !s.lost());
+    Optional<Lsn> position = slot.flatMap(Slot::position);
+    if (slot.isEmpty() || connection == null || position.equals(Optional.of(end))) {
+      return;
+    }
+    if (position.filter(end::isAfter).isPresent()) {
+      var _ =
+          Queries.all(
+              connection,
+              "select pg_replication_slot_advance(slot_name, ?::pg_lsn) from pg_replication_slots where slot_name = ? and not active",
+              _ -> true,
+              end.toString(),
+              name);
+      return;
+    }
+    // Unlike SQL, feedback could put the slot beyond the primary's WAL.
+    try (Connection walsender =
+        new CopySource(instance.config(), address).connectForReplication()) {
+      SlotFeedback.send(
+          walsender, name, end.isAfter(originals.checkpoint()) ? originals.checkpoint() : end);
+    }
+  }
+
+  /** Drops a slot, unless a program reads it. */
+  synchronized void drop(String slot, String reason) throws SQLException {
     if (connection != null
         && !Queries.all(
                 connection,
@@ -120,8 +160,10 @@ final class UpstreamSlots implements AutoCloseable {
                 slot)
             .isEmpty()) {
       LOGGER.info(
-          "dropped the replication slot {} on the primary, because its node uses Primacy's slot since the adoption",
-          slot);
+          "dropped the replication slot {} on {}, because {}",
+          slot,
+          isStandby ? "the upstream" : "the primary",
+          reason);
     }
   }
 

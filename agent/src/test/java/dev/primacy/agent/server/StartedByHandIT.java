@@ -15,6 +15,7 @@ import dev.primacy.core.wal.Timeline;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.process.Postmaster;
 import java.io.IOException;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -93,6 +94,22 @@ class StartedByHandIT {
     startWithoutSignalFile(c);
     assertThat(c.facts().server()).isInstanceOf(ObservedServer.Absent.class);
     assertThat(new StandbyNote(b.config.directory()).file()).doesNotExist();
+  }
+
+  @Test
+  void aCascadingStandbyTakesNoWalFromSuchAServer() throws Exception {
+    TestServer c = cluster.detached("c");
+    var upstream = new ObservedServer.Upstream(b.address(), "c_14", Optional.of(a.address()));
+    c.does(new Attach(upstream, 14, a.primary().lineage()));
+    a.execute("create table public.shared ()");
+    TestCluster.await()
+        .until(() -> c.sql("select to_regclass('public.shared') is not null").equals("t"));
+
+    startWithoutSignalFile(b);
+    b.execute("set synchronous_commit = local", "create table public.own ()");
+
+    TestCluster.await().until(() -> c.log().contains("server is not in hot standby mode"));
+    assertThat(c.sql("select to_regclass('public.own') is null")).isEqualTo("t");
   }
 
   @Test

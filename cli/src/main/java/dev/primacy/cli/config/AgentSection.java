@@ -129,7 +129,6 @@ final class AgentSection {
 
   private NodeSettings settings(PostgresSection.Server server) {
     Optional<Section> tags = section.section("tags");
-    tags.ifPresent(this::refuseWhatNothingReads);
     NodeSettings settings =
         new NodeSettings(
             server.address().toString(),
@@ -145,17 +144,6 @@ final class AgentSection {
             tags.map(t -> t.optional("zone", SettingType.NAME, "")).orElse(""));
     tags.ifPresent(Section::reportUnknown);
     return settings;
-  }
-
-  private void refuseWhatNothingReads(Section tags) {
-    String key = "upstream";
-    if (tags.has(key)) {
-      findings.add(
-          tags.place(key),
-          tags.key(key),
-          "is not supported by this version: every node follows the primary",
-          "remove it");
-    }
   }
 
   private static boolean flag(Optional<Section> tags, String name) {

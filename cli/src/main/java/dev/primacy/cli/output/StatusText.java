@@ -262,13 +262,19 @@ public final class StatusText {
       Cell.of(node.getName(), isPrimary ? Tone.STRONG : Tone.PLAIN),
       Cell.of(node.getAddress()),
       Cell.of(EnumText.of(node.getRole()), isPrimary ? Tone.STRONG : Tone.PLAIN),
-      Cell.of(node.getState().replace('_', ' '), EnumText.stateTone(node.getState())),
+      Cell.of(state(node), EnumText.stateTone(node.getState())),
       Cell.number(known(node.getTimeline() == 0 ? "" : "" + node.getTimeline())),
       Cell.number(known(node.getLsn())),
       Cell.number(known(node.hasLagBytes() ? Amounts.bytes(node.getLagBytes()) : "")),
       Cell.number(known(node.hasLagMillis() ? Amounts.millis(node.getLagMillis()) : "")),
       verdict(cluster, node)
     };
+  }
+
+  private static String state(NodeStatus node) {
+    return node.getState().equals("streaming") && !node.getUpstream().isEmpty()
+        ? "streaming from " + node.getUpstream()
+        : node.getState().replace('_', ' ');
   }
 
   /** A primary is "healthy" only if commits work, and a standby only if it could take over. */

@@ -247,6 +247,13 @@ final class HostImport {
     if (local.takeSwitch("tags.clonefrom")) {
       file.put("agent.tags.clone_source", true);
     }
+    if (local
+        .peek("tags.replicatefrom")
+        .map(HostImport::asName)
+        .filter(Names::isName)
+        .isPresent()) {
+      file.put("agent.tags.upstream", asName(local.takeRequired("tags.replicatefrom")));
+    }
     if (local.peek("tags.zone").filter(Names::isName).isPresent()) {
       file.put("agent.tags.zone", local.takeRequired("tags.zone"));
     }

@@ -85,8 +85,8 @@ final class OtherKeys {
           needless("failsafe_mode", "a primary keeps running when it loses the managers"),
           needless("pause|max_timelines_history", "concerns only Patroni's own state"),
           lost(
-              "tags.(replicatefrom|nostream)",
-              "every standby must stream from the primary; remove the tag and reload Patroni before you adopt"),
+              "tags.nostream",
+              "every standby must stream; remove the tag and reload Patroni before you adopt"),
           lost(
               "tags",
               "the only free tag is agent.tags.zone; a health check with another ?tag_ filter gets 503, so change it first"),

@@ -178,7 +178,6 @@ final class HostConfigurationTest {
           a word for a list           | ["10.0.0.11:7400", "10.0.0.12:7400", "10.0.0.13:7400"] | m1 | 12:13: agent.managers: is not a list; write [one, two]
           nothing where a word is due | cluster: orders     | cluster:                       | 10:3: agent.cluster: is missing; write a name
           an unknown promotion class  | prefer_not          | always                         | 21:30: agent.tags.promotion: 'always' is not valid; write prefer, neutral, prefer_not, must_not
-          a tag that nothing reads    | promotion: prefer_not | upstream: pg2                 | 21:29: agent.tags.upstream: is not supported by this version: every node follows the primary; remove it
           a start that is not there   | bin_dir: BIN        | bin_dir: BIN\\n    start: systemd:pg | 17:12: agent.postgres.start: 'systemd:pg' is not valid; write direct
           a manager not in its group  | id: m1\\n            | id: m7\\n                      | 6:5: manager.peers: does not list this manager, m7; add it, or correct manager.id
           a Raft limit without a unit | id: m1\\n            | id: m1\\n  raft: {election_timeout: 5}\\n | 4:28: manager.raft.election_timeout: '5' is not valid; write a time from 300ms to 10s

@@ -103,6 +103,7 @@ final class ImportPatroniTest extends CommandFixture {
             "promotion: must_not",
             "reads: false",
             "clone_source: true",
+            "upstream: pg3",
             "command: /usr/local/bin/dns")
         .doesNotContain("SECRET", "acknowledge", "max_connections", "replicator");
     assertThat(Files.getPosixFilePermissions(directory.resolve("primacy.yaml")))
@@ -115,7 +116,6 @@ final class ImportPatroniTest extends CommandFixture {
             "standby_cluster.host",
             "watchdog.mode",
             "slots.debezium",
-            "tags.replicatefrom",
             "tags.rack",
             "callbacks.on_start",
             "script.command",

@@ -24,8 +24,8 @@ import java.util.Optional;
  * <p>Ties are broken in this order: the preferred node; more WAL from a promotion by hand, because
  * other nodes may have acknowledged it; enough standbys in other zones, if commits must wait for
  * them; more usable slots, because no later switchover brings a lost one back; the operator's
- * promotion class; the shorter replay backlog; the name. So every manager computes the same ranking
- * (I13).
+ * promotion class; no tag {@code upstream}; the shorter replay backlog; the name. So every manager
+ * computes the same ranking (I13).
  */
 public record CandidateRanking(Optional<FailoverCandidate> best, List<RankedCandidate> ranking) {
 
@@ -48,6 +48,7 @@ public record CandidateRanking(Optional<FailoverCandidate> best, List<RankedCand
             .thenComparing(r -> lacksOtherZones(state, r.node(), candidates))
             .thenComparing(Comparator.comparingInt(FailoverCandidate::failoverSlots).reversed())
             .thenComparing(r -> promotion(state, r.node()))
+            .thenComparing(r -> state.hasUpstreamTag(r.node()))
             .thenComparingLong(r -> r.end().lsn().bytesSince(r.replayed()))
             .thenComparing(FailoverCandidate::node);
     List<FailoverCandidate> sorted = candidates.stream().sorted(order).toList();

@@ -4,6 +4,7 @@ import static dev.primacy.core.safeguard.Safeguard.REINSTATE_ON_HIGHEST_TIMELINE
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.UpstreamTags;
 import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Completeness;
@@ -196,7 +197,10 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
         view.report(candidate.node()).map(r -> r.incarnation().agent()).orElse(0L));
   }
 
-  /** Returns the candidates that can acknowledge the first commit of the chosen one. */
+  /**
+   * Returns the candidates that are to acknowledge the first commit of the chosen one. Those that
+   * should follow another standby do so only if the rest are too few.
+   */
   public static List<NodeId> followers(
       ClusterView view, FailoverCandidate chosen, List<FailoverCandidate> candidates) {
     List<NodeId> able =
@@ -205,7 +209,10 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
             .filter(r -> r.fsync() && mayAcknowledge(view, r.node()) && r.isPrefixOf(chosen))
             .map(FailoverCandidate::node)
             .toList();
-    return new ZonePromise(view.state()).firstStandbys(chosen.node(), able);
+    List<NodeId> all = new ZonePromise(view.state()).firstStandbys(chosen.node(), able);
+    UpstreamTags tags = new UpstreamTags(view.state().nodes(), chosen.node());
+    List<NodeId> untagged = all.stream().filter(node -> tags.of(node).isEmpty()).toList();
+    return untagged.size() >= view.state().policy().required() ? untagged : all;
   }
 
   /**

@@ -201,6 +201,16 @@ public record ClusterState(
         .filter(r -> r.rule().isAsync());
   }
 
+  /** Whether the node's tag names another upstream than the last primary. */
+  public boolean hasUpstreamTag(NodeId node) {
+    return !primaryEpochs.isEmpty() && upstreamTags().of(node).isPresent();
+  }
+
+  /** The tags under the last primary, which must exist. */
+  public UpstreamTags upstreamTags() {
+    return new UpstreamTags(nodes, primaryEpochs.getLast().primary());
+  }
+
   /** How many more automatic failovers happen without a delay; may be negative. */
   public int failoversLeft() {
     return policy().budget().failovers() - failovers;

@@ -35,6 +35,11 @@ public record NodeSettings(
         address, replicationAddress, acknowledge, reads, upstream, cloneSource, promotion, other);
   }
 
+  public NodeSettings withUpstream(Optional<NodeId> next) {
+    return new NodeSettings(
+        address, replicationAddress, acknowledge, reads, next, cloneSource, promotion, zone);
+  }
+
   /** Returns these addresses with the tags of {@code other}. */
   public NodeSettings withTagsOf(NodeSettings other) {
     return new NodeSettings(

@@ -16,6 +16,7 @@ import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.observation.NodeObservations;
 import dev.primacy.core.observation.PrimaryAppointment;
 import dev.primacy.core.observation.ProbeResult;
+import dev.primacy.core.observation.StreamProgress;
 import dev.primacy.core.observation.VerdictWithEvidence;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Operation.Adopting;
@@ -28,12 +29,14 @@ import dev.primacy.core.operation.Operation.Promoting;
 import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.operation.PhaseTime;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.PoolerPause;
 import dev.primacy.core.view.UnacknowledgedWal;
+import dev.primacy.core.wal.Lsn;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -59,6 +62,7 @@ final class ManagerObservations {
 
   private final AcknowledgedPositions acknowledged = new AcknowledgedPositions();
 
+  private final SortedMap<NodeId, StreamProgress> progress = new TreeMap<>();
   private final LateReports lateReports = new LateReports();
   private int managers;
   private PoolerPause poolers = PoolerPause.NO_POOLERS;
@@ -114,12 +118,25 @@ final class ManagerObservations {
         .filter(r -> r.primary().equals(report.node()))
         .ifPresent(r -> seePrimary(r, report, state, now));
     acknowledged.update(state, report);
+    progress.put(
+        report.node(),
+        progress
+            .getOrDefault(report.node(), StreamProgress.unknown(now))
+            .after(report, primaryEnd(state), state.policy(), now));
     // Also after BEGIN: a primary that is suspected wrongly continues to write.
     if (!state.primaryEpochs().isEmpty()) {
       sample =
           PrimaryWalSample.after(
               sample, state.primaryEpochs().getLast(), report, state.policy().times(), now);
     }
+  }
+
+  private Lsn primaryEnd(ClusterState state) {
+    return state
+        .primary()
+        .flatMap(node -> observationsByNode.getOrDefault(node, NodeObservations.NOTHING).report())
+        .map(h -> h.report().server() instanceof ObservedServer.Primary p ? p.flushed() : Lsn.ZERO)
+        .orElse(Lsn.ZERO);
   }
 
   void connection(NodeId node, boolean open, boolean duplicate) {
@@ -211,7 +228,9 @@ final class ManagerObservations {
     AgentReport report = uncheckedReports.remove(node);
     return report != null
         && (!report.memory().accepted().equals(order.stamp())
-            || !report.memory().goal().getClass().equals(order.goal().getClass()));
+            || !report.memory().goal().getClass().equals(order.goal().getClass())
+            || (order.goal() instanceof Goal.BeStandby
+                && !report.memory().goal().equals(order.goal())));
   }
 
   /**
@@ -238,6 +257,7 @@ final class ManagerObservations {
             .orElseGet(OptionalLong::empty),
         leaseEnds,
         acknowledged.furthest(),
+        progress,
         marks.list(),
         poolers,
         safeguards);

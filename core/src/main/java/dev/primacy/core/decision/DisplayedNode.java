@@ -33,7 +33,7 @@ public record DisplayedNode(
     /** It runs as primary, but no commit has been acknowledged in the newest epoch. */
     UNCONFIRMED,
     UNEXPECTED_PRIMARY,
-    /** Both the standby and the primary report the stream. */
+    /** Both the standby and the primary report the stream, or a cascading standby gets WAL. */
     STREAMING,
     CATCHING_UP,
     CONNECTING,
@@ -68,6 +68,24 @@ public record DisplayedNode(
       return DisplayedNode.walsender(state, id, primary).map(w -> behind(primary.flushed(), w));
     }
 
+    /**
+     * The primary does not see a cascading standby. So its own report is compared with what was
+     * known of the primary when that report arrived.
+     */
+    static Optional<Lag> of(ClusterView view, NodeId id, ObservedServer.Primary primary) {
+      return view.runningStandby(id)
+          .filter(ObservedServer.Standby::cascades)
+          .map(standby -> ofReport(view.progress(id).primaryEnd(), standby))
+          .or(() -> of(view.state(), id, primary));
+    }
+
+    public static Lag ofReport(Lsn primaryEnd, ObservedServer.Standby standby) {
+      Lsn end = standby.end().lsn();
+      return behind(
+          primaryEnd.isAfter(end) ? primaryEnd : end,
+          new ObservedServer.Walsender("", false, end, end, standby.replayed()));
+    }
+
     static Lag behind(Lsn end, ObservedServer.Walsender w) {
       return new Lag(
           end.bytesSince(w.written()),
@@ -93,7 +111,7 @@ public record DisplayedNode(
             ? new ObservedNodes(view).lag(id)
             : view.runningPrimary()
                 .filter(_ -> state != State.CONNECTING && state != State.REBUILDING)
-                .flatMap(primary -> Lag.of(view.state(), id, primary)));
+                .flatMap(primary -> Lag.of(view, id, primary)));
   }
 
   /** The managers judge no primary that they only observe. It is healthy if its agent says so. */
@@ -182,6 +200,9 @@ public record DisplayedNode(
     }
     if (!standby.receiving() || standby.lacksWal() || RemovedWal.isNeededBy(view, id)) {
       return State.CONNECTING;
+    }
+    if (standby.cascades() && view.runningPrimary().isPresent()) {
+      return view.isCascading(id) ? State.STREAMING : State.CONNECTING;
     }
     return view.runningPrimary()
         .map(primary ->

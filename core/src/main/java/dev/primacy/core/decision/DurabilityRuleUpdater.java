@@ -151,7 +151,8 @@ final class DurabilityRuleUpdater {
         (mayDegrade || zones.hasFallenBack()) && next.stream().noneMatch(this::keepsZonePromise);
     next.removeIf(a -> !ownZoneCounts && !keepsZonePromise(a));
     if (next.size() >= required) {
-      return DurabilityRule.any(required, newestPerNode(withoutClosed(next, required)));
+      return DurabilityRule.any(
+          required, newestPerNode(withoutClosed(withoutTagged(next, current, required), required)));
     }
     // Fewer than W standbys are better than none, also on the way back from a reduced W.
     // One standby in another zone is better than W in the primary's own.
@@ -201,6 +202,24 @@ final class DurabilityRuleUpdater {
             .filter(r -> r.server() instanceof ObservedServer.Unresponsive u && u.isClosedStandby())
             .isPresent());
     return open.size() >= required ? open : all;
+  }
+
+  /**
+   * Leaves out standbys with the tag {@code upstream}, if the others suffice. One that is in the
+   * rule stays until the others have lasted, so that it does not come and go with them.
+   */
+  private SortedSet<SyncStandbyGrant> withoutTagged(
+      SortedSet<SyncStandbyGrant> all, DurabilityRule current, int required) {
+    List<SyncStandbyGrant> others =
+        all.stream().filter(a -> !view.state().hasUpstreamTag(a.node())).toList();
+    long lasting =
+        others.stream()
+            .filter(a -> view.progress(a.node()).isSteadyFor(view.times().stuck(), view.now()))
+            .count();
+    TreeSet<SyncStandbyGrant> kept = new TreeSet<>(all);
+    kept.removeIf(a ->
+        !others.contains(a) && (current.names(a.node()) ? lasting : others.size()) >= required);
+    return kept;
   }
 
   /** Keeps one grant for each node: the newest. */

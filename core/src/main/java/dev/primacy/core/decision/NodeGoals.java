@@ -34,6 +34,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -296,7 +297,7 @@ public final class NodeGoals {
       return bePrimary(state, primaryEpoch);
     }
     if (node.grant().isPresent()) {
-      return beStandby(state, node.grant().get());
+      return beStandby(view, node.grant().get());
     }
     if (node.rebuild().isPresent()) {
       Node.Rebuild order = node.rebuild().get();
@@ -331,7 +332,7 @@ public final class NodeGoals {
     if (node.rebuild().isPresent()) {
       return rebuild(view, id, node.rebuild().get(), false);
     }
-    return node.grant().isPresent() ? beStandby(state, node.grant().get()) : new Goal.Detached();
+    return node.grant().isPresent() ? beStandby(view, node.grant().get()) : new Goal.Detached();
   }
 
   private static Goal rebuild(
@@ -350,11 +351,16 @@ public final class NodeGoals {
             || rebuild.reason() == RebuildReason.WAL_REMOVED
             || rebuild.reason() == RebuildReason.REQUESTED;
     return new Goal.Rebuild(
-        rebuild.order(), source, state.lastGrant(), cloneOnly, cloneOptions(view, rebuild, needed));
+        rebuild.order(),
+        source,
+        state.lastGrant(),
+        cloneOnly,
+        cloneOptions(view, id, rebuild, needed));
   }
 
   /** Old data are overwritten only while the primary and another standby have theirs. */
-  private static CloneOptions cloneOptions(ClusterView view, Node.Rebuild rebuild, boolean needed) {
+  private static CloneOptions cloneOptions(
+      ClusterView view, NodeId id, Node.Rebuild rebuild, boolean needed) {
     ClusterState state = view.state();
     List<NodeSettings> standbys =
         state.nodes().byId().entrySet().stream()
@@ -365,12 +371,21 @@ public final class NodeGoals {
             .toList();
     boolean hasCommand = state.configuration().postgres().cloning().command().isPresent();
     boolean anyStandby = state.configuration().postgres().cloning().fromStandby();
+    // A copy from the node's own upstream stays within its site.
+    Optional<NodeSettings> upstream =
+        state.upstreamTags().choices(id).stream()
+            .findFirst()
+            .flatMap(state.nodes()::find)
+            .map(Node::settings);
+    Predicate<NodeSettings> isUpstream = standby -> upstream.equals(Optional.of(standby));
     return new CloneOptions(
         rebuild.reason() == RebuildReason.WAL_REMOVED,
         hasCommand && !needed && !rebuild.voidsData() && !standbys.isEmpty(),
         standbys.stream()
-            .filter(standby -> anyStandby || standby.cloneSource())
-            .sorted(Comparator.comparing(standby -> !standby.cloneSource()))
+            .filter(standby -> anyStandby || standby.cloneSource() || isUpstream.test(standby))
+            .sorted(
+                Comparator.comparing(isUpstream.negate()::test)
+                    .thenComparing(standby -> !standby.cloneSource()))
             .map(NodeSettings::replicationAddress)
             .toList());
   }
@@ -391,10 +406,23 @@ public final class NodeGoals {
         TimelineNumbers.skippedBy(state, primaryEpoch));
   }
 
-  private static Goal beStandby(ClusterState state, SyncStandbyGrant grant) {
-    PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
+  private static Goal beStandby(ClusterView view, SyncStandbyGrant grant) {
+    ClusterState state = view.state();
+    Upstreams upstreams = new Upstreams(view);
+    if (upstreams.awaitsUpstream(grant.node())) {
+      return new Goal.Detached();
+    }
+    String primary = replicationAddress(state, state.primaryEpochs().getLast());
+    Optional<String> standby =
+        upstreams
+            .of(grant.node())
+            .flatMap(state.nodes()::find)
+            .map(n -> n.settings().replicationAddress());
     return new Goal.BeStandby(
-        replicationAddress(state, primaryEpoch), grant, followLimit(state).orElseThrow());
+        standby.orElse(primary),
+        grant,
+        followLimit(state).orElseThrow(),
+        standby.map(_ -> primary));
   }
 
   /**

@@ -13,7 +13,7 @@ import java.util.Optional;
  *
  * <p>This is no guess about how far a standby is behind. Its own agent says that it has replayed
  * all its WAL and gets none, and the primary's agent says which WAL is left. A standby that is only
- * slow still receives.
+ * slow still receives. A cascading one tries the primary first.
  */
 public final class RemovedWal {
 
@@ -28,7 +28,7 @@ public final class RemovedWal {
             .filter(r -> r.hasPromised(view.state()))
             .flatMap(r ->
                 r.server() instanceof ObservedServer.Standby s ? Optional.of(s) : Optional.empty())
-            .filter(s -> s.lacksWal() || (s.isDetached() && s.settled()))
+            .filter(s -> (s.lacksWal() && !s.cascades()) || (s.isDetached() && s.settled()))
             .filter(s -> s.end().lsn().isBefore(primary.get().oldestWal()))
             .filter(s -> NodeAdmission.isOnHistory(view, s))
             .filter(_ -> !isSentWal(view, id, primary.get()))

@@ -196,7 +196,13 @@ public final class NodeEvents {
           Optional.of(info(node + " writes a checkpoint, so that it can stop quickly"));
       case LocalEffect.Detach _ -> Optional.of(info(node + " stops receiving WAL"));
       case LocalEffect.Attach attach ->
-          Optional.of(info(node + " follows the primary at " + attach.upstream().address()));
+          Optional.of(
+              info(
+                  node
+                      + (attach.upstream().isStandby()
+                          ? " follows the standby at "
+                          : " follows the primary at ")
+                      + attach.upstream().address()));
       case LocalEffect.Promote promote ->
           Optional.of(info(node + " promotes PostgreSQL to timeline " + promote.timeline()));
       case LocalEffect.LoadRule load ->

@@ -263,7 +263,14 @@ final class StateChanges {
     if (now.grant().isPresent() && old.flatMap(Node::grant).isEmpty()) {
       after
           .primary()
-          .ifPresent(primary -> log.accept(info(id + " becomes a standby of " + primary)));
+          .ifPresent(primary ->
+              log.accept(
+                  info(
+                      id
+                          + " becomes a standby of "
+                          + after.upstreamTags().choices(id).stream()
+                              .findFirst()
+                              .orElse(primary))));
     }
   }
 

@@ -2,6 +2,7 @@ package dev.primacy.core.node;
 
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
@@ -114,6 +115,11 @@ public sealed interface ObservedServer {
       return upstream.isEmpty() && !receiving;
     }
 
+    /** Whether it streams from another standby, so that the primary does not see it. */
+    public boolean cascades() {
+      return upstream.filter(Upstream::isStandby).isPresent();
+    }
+
     Standby timeless() {
       return new Standby(
           end, lineage, settled, upstream, receiving, Optional.empty(), replayed, marker, lacksWal);
@@ -179,10 +185,31 @@ public sealed interface ObservedServer {
     }
   }
 
-  /** The source from which a standby streams, and the application name that it uses there. */
-  record Upstream(String address, String applicationName) {
+  /**
+   * The source from which a standby streams, and the application name that it uses there.
+   *
+   * @param primary the primary's {@code host:port}, if Primacy has attached it to another standby
+   */
+  record Upstream(String address, String applicationName, Optional<String> primary) {
     /** The standby gets its WAL from wherever {@code restore_command} finds it. */
     public static final Upstream ARCHIVE = new Upstream("restore_command", "");
+
+    public Upstream(String address, String applicationName) {
+      this(address, applicationName, Optional.empty());
+    }
+
+    public static Upstream of(Goal.BeStandby goal) {
+      return new Upstream(goal.upstream(), goal.grant().applicationName(), goal.primary());
+    }
+
+    public boolean isStandby() {
+      return primary.isPresent();
+    }
+
+    /** The server that writes the WAL, and knows the slots and the archive. */
+    public String primaryAddress() {
+      return primary.orElse(address);
+    }
   }
 
   /**

@@ -26,8 +26,7 @@ final class StandbySteps {
   private StandbySteps() {}
 
   static NodeControllerResult beStandby(Goal.BeStandby goal, StepContext context) {
-    ObservedServer.Upstream wanted =
-        new ObservedServer.Upstream(goal.upstream(), goal.grant().applicationName());
+    ObservedServer.Upstream wanted = ObservedServer.Upstream.of(goal);
     if (context.server() instanceof Unresponsive server
         && server.following().filter(wanted::equals).isPresent()) {
       return new Rest(Why.NO_ANSWER);

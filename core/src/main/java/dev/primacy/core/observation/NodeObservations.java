@@ -196,10 +196,13 @@ public record NodeObservations(
         .isPresent();
   }
 
-  /** When the standby last received from its upstream, by this manager's clock. */
+  /**
+   * When the standby last received from a primary, by this manager's clock. Another standby goes on
+   * sending keepalives after the primary has failed, so those do not count.
+   */
   public Optional<MonoTime> heardUpstreamAt() {
     return report.flatMap(h ->
-        h.report().server() instanceof ObservedServer.Standby s && s.receiving()
+        h.report().server() instanceof ObservedServer.Standby s && s.receiving() && !s.cascades()
             ? s.heardMillisAgo().map(ago -> h.at().minusMillis(ago))
             : Optional.empty());
   }

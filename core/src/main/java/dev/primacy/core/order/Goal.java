@@ -126,9 +126,18 @@ public sealed interface Goal {
    * followLimit}.
    *
    * @param upstream {@code host:port}
+   * @param primary the primary's {@code host:port}, if {@code upstream} is a standby
    */
-  record BeStandby(String upstream, SyncStandbyGrant grant, MaxWalEndToFollow followLimit)
-      implements Goal {}
+  record BeStandby(
+      String upstream,
+      SyncStandbyGrant grant,
+      MaxWalEndToFollow followLimit,
+      Optional<String> primary)
+      implements Goal {
+    public BeStandby(String upstream, SyncStandbyGrant grant, MaxWalEndToFollow followLimit) {
+      this(upstream, grant, followLimit, Optional.empty());
+    }
+  }
 
   /**
    * Be a standby that receives no WAL: either a failover candidate, or a node whose WAL has yet to

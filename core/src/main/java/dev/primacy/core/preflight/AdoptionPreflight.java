@@ -2,6 +2,7 @@ package dev.primacy.core.preflight;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.cluster.UpstreamTags;
 import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
@@ -71,7 +72,7 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     OTHER_SYSTEM_ID(false),
     DIVERGED(false),
     NOT_STREAMING(false),
-    /** It streams from another server than the primary. */
+    /** It streams from another server than the primary, and has no tag that says so. */
     CASCADING(false),
     FAR_BEHIND(false);
 
@@ -184,12 +185,25 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
       return Finding.NOT_STREAMING;
     }
     if (isCascading(standby, primary)) {
-      return Finding.CASCADING;
+      return isTagged(report.node()) ? Finding.STANDBY : Finding.CASCADING;
     }
     boolean isBehind =
         standby.backlog() > MOST_BACKLOG
             || primary.flushed().bytesSince(standby.end().lsn()) > MOST_LAG;
     return isBehind && report.settings().acknowledge() ? Finding.FAR_BEHIND : Finding.STANDBY;
+  }
+
+  /** Whether the node's tag names another standby. */
+  private boolean isTagged(NodeId id) {
+    return primary()
+        .filter(primary -> !new UpstreamTags(view.state().nodes(), primary).choices(id).isEmpty())
+        .isPresent();
+  }
+
+  private boolean isCascading(NodeId id) {
+    return view.runningStandby(id)
+        .flatMap(standby -> server().filter(primary -> isCascading(standby, primary)))
+        .isPresent();
   }
 
   private boolean isCascading(Standby standby, Primary primary) {
@@ -247,6 +261,7 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
         : with(Finding.STANDBY).stream()
             .filter(
                 id -> primary().stream().allMatch(p -> new ZonePromise(view.state()).allows(p, id)))
+            .filter(id -> !isCascading(id))
             .filter(id ->
                 view.report(id)
                     .filter(r -> r.settings().acknowledge() && r.facts().fsync())

@@ -67,7 +67,7 @@ public record FailoverReadiness(
     SETTINGS_TOO_LOW,
     /** It may lack acknowledged commits, because no commit waits for it. */
     NOT_SYNC_STANDBY,
-    /** The same, but on purpose: it has the tag {@code acknowledge: false}. */
+    /** The same, but on purpose: it has the tag {@code acknowledge: false} or {@code upstream}. */
     NEVER_SYNC_STANDBY
   }
 
@@ -151,6 +151,9 @@ public record FailoverReadiness(
     if (view.runningPrimary().isEmpty()) {
       return view.runningStandby(id).filter(ObservedServer.Standby::receiving).isPresent();
     }
+    if (view.isCascading(id)) {
+      return view.progress(id).primaryEnd().bytesSince(view.progress(id).end()) <= USUAL_LAG_BYTES;
+    }
     return stream(view, id)
         .filter(own ->
             view.state().nodes().ids().stream()
@@ -201,7 +204,7 @@ public record FailoverReadiness(
     if (node.settings().promotion() == PromotionPriority.MUST_NOT) {
       return Optional.of(Obstacle.PROMOTION_FORBIDDEN);
     }
-    if (stream(view, id).isEmpty() && view.runningPrimary().isPresent()) {
+    if (stream(view, id).isEmpty() && !view.isCascading(id) && view.runningPrimary().isPresent()) {
       return Optional.of(Obstacle.NOT_STREAMING);
     }
     if (!StandbySettingsCheck.of(view, id).isEmpty()) {
@@ -216,7 +219,7 @@ public record FailoverReadiness(
             || isInOwnZone
         ? Optional.empty()
         : Optional.of(
-            node.settings().acknowledge()
+            node.settings().acknowledge() && !view.state().hasUpstreamTag(id)
                 ? Obstacle.NOT_SYNC_STANDBY
                 : Obstacle.NEVER_SYNC_STANDBY);
   }

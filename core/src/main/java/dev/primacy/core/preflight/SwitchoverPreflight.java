@@ -142,6 +142,16 @@ public final class SwitchoverPreflight {
     }
     checkPromotion();
     checkOtherZones();
+    if (view.runningStandby(target).filter(ObservedServer.Standby::cascades).isPresent()) {
+      addFinding(
+          Check.TARGET_STREAMS,
+          false,
+          ("%s streams from another standby; first switch over to that one, or remove"
+                  + " agent.tags.upstream on %s and type: primacy reload %s")
+              .formatted(target, target, view.state().id()),
+          OperationProblem.of(Kind.TARGET_NOT_STREAMING));
+      return;
+    }
     Optional<SyncStandbyGrant> grant = view.state().nodes().grantOf(target);
     Optional<ObservedServer.Walsender> walsender =
         grant.flatMap(a -> primary.walsender(a.applicationName()));

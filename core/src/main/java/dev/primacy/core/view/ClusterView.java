@@ -12,6 +12,7 @@ import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.observation.NodeObservations;
+import dev.primacy.core.observation.StreamProgress;
 import dev.primacy.core.observation.VerdictWithEvidence;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.PhaseTime;
@@ -45,6 +46,7 @@ import java.util.TreeMap;
  *     clock; empty if this manager is not the leader
  * @param acknowledged the furthest WAL position that was acknowledged under each grant in a
  *     durability rule
+ * @param progressByNode how WAL has reached each standby lately
  * @param phaseTimes when this manager saw each phase of the current operation
  */
 public record ClusterView(
@@ -62,6 +64,7 @@ public record ClusterView(
     OptionalLong unseenBytes,
     SortedMap<NodeId, MonoTime> leaseEnds,
     SortedMap<SyncStandbyGrant, Position> acknowledged,
+    SortedMap<NodeId, StreamProgress> progressByNode,
     List<PhaseTime> phaseTimes,
     PoolerPause poolers,
     Safeguards safeguards) {
@@ -71,7 +74,12 @@ public record ClusterView(
     observationsByNode = Collections.unmodifiableSortedMap(new TreeMap<>(observationsByNode));
     leaseEnds = Collections.unmodifiableSortedMap(new TreeMap<>(leaseEnds));
     acknowledged = Collections.unmodifiableSortedMap(new TreeMap<>(acknowledged));
+    progressByNode = Collections.unmodifiableSortedMap(new TreeMap<>(progressByNode));
     missingSince = Collections.unmodifiableSortedMap(new TreeMap<>(missingSince));
+  }
+
+  public StreamProgress progress(NodeId node) {
+    return progressByNode.getOrDefault(node, StreamProgress.unknown(now));
   }
 
   public NodeObservations observations(NodeId node) {
@@ -221,6 +229,15 @@ public record ClusterView(
     return report(node)
         .flatMap(r ->
             r.server() instanceof ObservedServer.Standby s ? Optional.of(s) : Optional.empty());
+  }
+
+  /** Whether the node gets the running primary's WAL through another standby. */
+  public boolean isCascading(NodeId node) {
+    return progress(node).steadySince().isPresent()
+        && runningStandby(node)
+            .filter(ObservedServer.Standby::cascades)
+            .flatMap(s -> runningPrimary().filter(p -> p.lineage().contains(s.end())))
+            .isPresent();
   }
 
   Optional<ObservedServer.Primary> runningPrimaryOf(PrimaryEpoch primaryEpoch) {

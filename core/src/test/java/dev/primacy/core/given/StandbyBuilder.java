@@ -39,7 +39,11 @@ public final class StandbyBuilder {
 
   /** Attached to {@code address} as {@code applicationName}, and receiving. */
   public StandbyBuilder streamingFrom(String address, String applicationName) {
-    upstream = Optional.of(new ObservedServer.Upstream(address, applicationName));
+    return streamingFrom(new ObservedServer.Upstream(address, applicationName));
+  }
+
+  public StandbyBuilder streamingFrom(ObservedServer.Upstream source) {
+    upstream = Optional.of(source);
     receiving = true;
     settled = false;
     return this;

@@ -8,6 +8,7 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.ProbeResult.Answer;
+import dev.primacy.core.observation.StreamProgress;
 import dev.primacy.core.observation.VerdictWithEvidence;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
@@ -43,6 +44,7 @@ public final class ViewBuilder {
   private OptionalLong unseenBytes = OptionalLong.of(0);
   private final SortedMap<NodeId, MonoTime> leaseEnds = new TreeMap<>();
   private final SortedMap<SyncStandbyGrant, Position> acknowledged = new TreeMap<>();
+  private final SortedMap<NodeId, StreamProgress> progress = new TreeMap<>();
   private final List<Consumer<ObservationFixtures>> reports = new ArrayList<>();
 
   ViewBuilder() {}
@@ -87,6 +89,11 @@ public final class ViewBuilder {
   public ViewBuilder unacknowledged(long end, long millis) {
     unacknowledged =
         Optional.of(new UnacknowledgedWal(new Epoch(1), new Lsn(end), NOW.minusMillis(millis)));
+    return this;
+  }
+
+  public ViewBuilder progress(String node, StreamProgress seen) {
+    progress.put(Texts.node(node), seen);
     return this;
   }
 
@@ -159,6 +166,7 @@ public final class ViewBuilder {
         unseenBytes,
         leaseEnds,
         acknowledged,
+        progress,
         List.of(),
         poolers,
         Safeguards.ALL);

@@ -182,7 +182,7 @@ record AdoptionPlans(AdoptionPreflight found) {
           case CASCADING ->
               obstacle(
                   "it streams from another server than the primary",
-                  "name the primary in its primary_conninfo, and reload it");
+                  "set agent.tags.upstream to the node that it follows and reload its agent, or name the primary in its primary_conninfo");
           case FAR_BEHIND ->
               obstacle(
                   "it is far behind the primary, so commits would wait for it",

@@ -124,6 +124,7 @@ public record AdoptionProgress(ClusterView view) {
     return state.nodes().find(id).flatMap(Node::rebuild).isEmpty()
         && !state.isObserved(id)
         && !state.pauses().names(id)
+        && !state.hasUpstreamTag(id)
         && view.lateReport(id)
             .filter(r ->
                 r.settings().acknowledge() && r.facts().fsync() && isStandbyCloseBehind(r.server()))

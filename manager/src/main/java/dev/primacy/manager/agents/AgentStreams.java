@@ -360,7 +360,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
   private NodeStanding standing(ClusterState state, AgentReport own) {
     if (!state.isObserved()) {
-      return NodeStatusMapper.standing(state, own.node(), primary(state));
+      return NodeStatusMapper.standing(state, own, primary(state));
     }
     return ObservedStanding.of(
         state,

@@ -154,6 +154,7 @@ final class LeadershipMoverTest {
             OptionalLong.empty(),
             new TreeMap<>(),
             new TreeMap<>(),
+            new TreeMap<>(),
             List.of(),
             PoolerPause.NO_POOLERS,
             Safeguards.ALL);

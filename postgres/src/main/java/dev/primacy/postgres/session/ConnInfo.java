@@ -5,9 +5,14 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** The keys and values of a libpq connection string, such as {@code primary_conninfo}. */
 public record ConnInfo(Map<String, String> parameters) {
+
+  private static final String OPTIONS = "options";
+  private static final String PRIMARY_OPTION = "-c primacy.primary=";
+  private static final String TARGET = "target_session_attrs";
 
   public ConnInfo {
     parameters = Collections.unmodifiableMap(new LinkedHashMap<>(parameters));
@@ -71,6 +76,30 @@ public record ConnInfo(Map<String, String> parameters) {
     return new ConnInfo(changed);
   }
 
+  /**
+   * Returns a copy for a connection to another standby. It carries the primary's address, which the
+   * agent also needs after its restart and during a pause.
+   *
+   * <p>It refuses a server that is not in recovery. One that was started without {@code
+   * standby.signal} writes its own WAL on the primary's timeline, and no later check could tell.
+   */
+  public ConnInfo asCascadeOf(String primary) {
+    return with(OPTIONS, PRIMARY_OPTION + primary).with(TARGET, "standby");
+  }
+
+  /** Undoes {@link #asCascadeOf}. */
+  public ConnInfo withoutCascade() {
+    Map<String, String> changed = new LinkedHashMap<>(parameters);
+    primary().ifPresent(_ -> changed.keySet().removeAll(Set.of(OPTIONS, TARGET)));
+    return new ConnInfo(changed);
+  }
+
+  private Optional<String> primary() {
+    return Optional.ofNullable(parameters.get(OPTIONS))
+        .filter(options -> options.startsWith(PRIMARY_OPTION))
+        .map(options -> options.substring(PRIMARY_OPTION.length()));
+  }
+
   public String text() {
     StringBuilder text = new StringBuilder();
     parameters.forEach((key, value) ->
@@ -89,7 +118,8 @@ public record ConnInfo(Map<String, String> parameters) {
     if (primaryConninfo.isBlank()) {
       return Optional.empty();
     }
-    Map<String, String> parameters = parse(primaryConninfo).parameters();
+    ConnInfo conninfo = parse(primaryConninfo);
+    Map<String, String> parameters = conninfo.parameters();
     String host = parameters.getOrDefault("host", parameters.getOrDefault("hostaddr", ""));
     String address =
         (host.indexOf(':') < 0 ? host : "[" + host + "]")
@@ -97,6 +127,9 @@ public record ConnInfo(Map<String, String> parameters) {
             + parameters.getOrDefault("port", "5432");
     // Without application_name PostgreSQL uses cluster_name or, if that is empty, this name.
     return Optional.of(
-        new Upstream(address, parameters.getOrDefault("application_name", "walreceiver")));
+        new Upstream(
+            address,
+            parameters.getOrDefault("application_name", "walreceiver"),
+            conninfo.primary()));
   }
 }

@@ -2,6 +2,7 @@ package dev.primacy.postgres.session;
 
 import dev.primacy.core.wal.Lsn;
 import java.nio.ByteBuffer;
+import java.sql.Connection;
 import java.sql.SQLException;
 import org.postgresql.PGConnection;
 import org.postgresql.copy.CopyDual;
@@ -25,10 +26,26 @@ public final class SlotFeedback {
    */
   public static void send(SuperuserSession walsender, String slot, Lsn position)
       throws SQLException {
-    String end = walsender.one("IDENTIFY_SYSTEM", row -> row.getString("xlogpos"));
+    send(
+        walsender.connection(),
+        slot,
+        position,
+        walsender.one("IDENTIFY_SYSTEM", row -> row.getString("xlogpos")));
+  }
+
+  /** Does the same on another server, over a replication connection. */
+  public static void send(Connection walsender, String slot, Lsn position) throws SQLException {
+    send(
+        walsender,
+        slot,
+        position,
+        Queries.all(walsender, "IDENTIFY_SYSTEM", row -> row.getString("xlogpos")).getFirst());
+  }
+
+  private static void send(Connection walsender, String slot, Lsn position, String end)
+      throws SQLException {
     CopyDual stream =
         walsender
-            .connection()
             .unwrap(PGConnection.class)
             .getCopyAPI()
             .copyDual(

@@ -139,6 +139,12 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
     return cluster;
   }
 
+  static RealCluster withoutServersOnNewestPostgres(int nodes) {
+    RealCluster cluster = onNewestPostgres(nodes);
+    cluster.startsNodes = false;
+    return cluster;
+  }
+
   static RealCluster on(StorageSetup storageSetup, int nodes) {
     return new RealCluster(nodes, false, false, storageSetup);
   }

@@ -63,7 +63,7 @@ final class SimulatedAgentProcess {
     NodeController controller =
         new NodeController(
             agent.node(),
-            world.settingsOf(agent.node()),
+            world.settingsAtStart(agent.node()),
             agent.stateFile(),
             agent.leaseFile(),
             incarnation,

@@ -11,6 +11,7 @@ import dev.primacy.simulation.search.RunStatistics;
 import dev.primacy.simulation.search.SimulationResult;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 
 /**
@@ -52,6 +53,19 @@ public final class Simulation {
     return result instanceof SimulationResult.Failed
         ? new Simulation(scenario, TRACED).withArchive().run()
         : result;
+  }
+
+  /** Like {@link #run(Scenario)}, but some nodes have the tag {@code upstream}. */
+  public static SimulationResult runWithCascades(Scenario scenario) {
+    SimulationResult result = new Simulation(scenario, 0).withCascades().run();
+    return result instanceof SimulationResult.Failed
+        ? new Simulation(scenario, TRACED).withCascades().run()
+        : result;
+  }
+
+  private Simulation withCascades() {
+    world.tagUpstreams();
+    return this;
   }
 
   private Simulation withArchive() {
@@ -146,7 +160,7 @@ public final class Simulation {
 
   /**
    * Whether the primary is confirmed, and all other remaining nodes have a grant and are in the
-   * durability rule.
+   * durability rule or follow their upstream.
    */
   private boolean isWell() {
     ClusterState state = world.raft().state();
@@ -160,12 +174,24 @@ public final class Simulation {
     List<NodeId> named =
         new ZonePromise(state).firstStandbys(primaryEpoch.primary(), List.copyOf(standbys));
     int required = Math.min(state.policy().required(), named.size());
-    List<NodeId> wanted = required == 0 ? List.of() : named;
+    List<NodeId> untagged = named.stream().filter(n -> !state.hasUpstreamTag(n)).toList();
+    boolean needsTagged = untagged.size() < required;
+    List<NodeId> wanted = required == 0 ? List.of() : untagged;
     return primaryEpoch.rules().size() == 1
         && world.host(primaryEpoch.primary()).isPrimary()
         && standbys.stream().allMatch(n -> state.nodes().grantOf(n).isPresent())
         && rule.required() == required
-        && rule.syncStandbys().size() == wanted.size()
-        && wanted.stream().allMatch(rule::names);
+        && (needsTagged
+            ? rule.syncStandbys().stream().allMatch(a -> standbys.contains(a.node()))
+            : rule.syncStandbys().size() == wanted.size())
+        && wanted.stream().allMatch(rule::names)
+        && standbys.stream().allMatch(n -> rule.names(n) || followsItsTag(state, n, standbys));
+  }
+
+  private boolean followsItsTag(ClusterState state, NodeId node, Set<NodeId> standbys) {
+    return state.upstreamTags().choices(node).stream()
+        .limit(1)
+        .filter(standbys::contains)
+        .allMatch(upstream -> world.host(node).lastHeard(world.host(upstream)).isPresent());
   }
 }

@@ -26,6 +26,7 @@ import dev.primacy.simulation.search.RunStatistics;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -48,6 +49,7 @@ final class World implements GlobalObserver {
   private final List<SimulatedManager> managers = new ArrayList<>();
   private final SimulatedRecordCopies records = new SimulatedRecordCopies();
   private SimulatedRaftLog raft;
+  private Optional<SimulatedCascades> cascades = Optional.empty();
   private final SimulatedClients clients;
   private final FaultScheduler faultScheduler;
   private final CommitsAcknowledgedByForeignStandbys foreignStandbys =
@@ -88,6 +90,17 @@ final class World implements GlobalObserver {
               newController(applied, Collections.emptySortedMap()),
               applied));
     }
+  }
+
+  void tagUpstreams() {
+    SimulatedCascades tags = new SimulatedCascades(this);
+    cascades = Optional.of(tags);
+    alsoCheck(tags);
+  }
+
+  /** Returns what an agent that starts now reads from its host's file. */
+  NodeSettings settingsAtStart(NodeId node) {
+    return settingsOf(node).withUpstream(cascades.flatMap(tags -> tags.tagAtStart(node)));
   }
 
   void alsoCheck(Invariant invariant) {

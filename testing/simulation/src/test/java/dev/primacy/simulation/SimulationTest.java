@@ -61,6 +61,20 @@ final class SimulationTest {
   }
 
   @Test
+  void cascadesBreakNoInvariant() throws InterruptedException {
+    Long one = Long.getLong("seed");
+    long count = one == null ? Long.getLong("seeds", SEEDS) / 50 : 1;
+    Search.Findings found =
+        new Search(seed -> Simulation.runWithCascades(Scenario.drawn(seed)), false)
+            .over(one == null ? 1 : one, count);
+
+    System.out.printf("with cascades: %s in %.1f s%n", found.sum(), found.seconds());
+    assertThat(found.failed().stream().map(f -> f.seed() + " " + f.invariant()))
+        .as(() -> found.failed().getFirst().report())
+        .isEmpty();
+  }
+
+  @Test
   void aSeedAlwaysMakesTheSameRun() {
     for (long seed = 1; seed <= 20; seed++) {
       assertThat(Simulation.run(Scenario.drawn(seed)))

@@ -70,7 +70,8 @@ final class SimulatedWalReceiver {
             .isPresent();
     SimulatedInstance target =
         host.map(SimulatedHost::running).orElse(Optional.empty()).orElse(null);
-    if (!reachable || target == null) {
+    // A cascading standby connects with target_session_attrs=standby.
+    if (!reachable || target == null || (upstream.isStandby() && !target.isRecovering())) {
       end();
     } else if (target.isFrozen()) {
       // It is alive, but blocked in connect() to a frozen server.

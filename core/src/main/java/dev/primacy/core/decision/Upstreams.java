@@ -1,0 +1,175 @@
+package dev.primacy.core.decision;
+
+import dev.primacy.core.candidate.PrimaryChoiceResult;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Node;
+import dev.primacy.core.cluster.ZonePromise;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.ObservedServer.Standby;
+import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.observation.StreamProgress;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.preflight.FailoverReadiness;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Timeline;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Chooses from which server a standby with the tag {@code upstream} streams (decision 0038).
+ *
+ * <p>The choice is not logged, because no evidence rests on it. A node that any rule in effect
+ * names streams from the primary. It gets there only by a detach and a check of its history.
+ */
+public record Upstreams(ClusterView view) {
+  private static final int MAX_DOUBLINGS = 6;
+
+  /** Returns the standby that the node is to stream from; empty for the primary. */
+  Optional<NodeId> of(NodeId id) {
+    List<NodeId> choices = view.state().upstreamTags().choices(id);
+    if (choices.isEmpty() || isNeededForCommits(id)) {
+      return Optional.empty();
+    }
+    Optional<Upstream> ordered = ordered(id);
+    Optional<NodeId> present = ordered.flatMap(this::standbyAt).filter(choices::contains);
+    if (present.isEmpty() && ordered.filter(upstream -> !upstream.isStandby()).isEmpty()) {
+      return choices.stream().filter(this::carriesPrimarysWal).findFirst();
+    }
+    if (present.filter(upstream -> hasFailed(upstream, id)).isPresent()) {
+      return Optional.empty(); // the fault may lie with this node, so it tries no other standby yet
+    }
+    return choices.stream()
+        .takeWhile(better -> !present.equals(Optional.of(better)))
+        .filter(better -> isWorthMoving(id, better))
+        .findFirst()
+        .or(() -> present);
+  }
+
+  /**
+   * Whether the node should wait a moment before it streams. After a change of primary, its
+   * upstream is attached at the same time, and a whole site would otherwise connect to the primary.
+   */
+  boolean awaitsUpstream(NodeId id) {
+    return !view.operationLasts(view.times().grace())
+        && ordered(id).isEmpty()
+        && view.state().upstreamTags().choices(id).stream()
+            .anyMatch(upstream -> view.runningStandby(upstream).isPresent())
+        && !isNeededForCommits(id)
+        && of(id).isEmpty();
+  }
+
+  /** Whether commits may wait for the node, or would wait in vain without it. */
+  public boolean isNeededForCommits(NodeId id) {
+    PrimaryEpoch last = view.state().primaryEpochs().getLast();
+    if (last.rules().stream().anyMatch(logged -> logged.rule().names(id))) {
+      return true;
+    }
+    int required = view.state().policy().required();
+    boolean waits =
+        view.shortSince()
+            .filter(since -> view.now().since(since).compareTo(view.times().drop()) >= 0)
+            .isPresent();
+    ZonePromise zones = new ZonePromise(view.state());
+    boolean inRightZone = zones.allows(last.primary(), id);
+    boolean weakened =
+        last.newestRule().rule().required() < required || (inRightZone && zones.hasFallenBack());
+    return PrimaryChoiceResult.mayAcknowledge(view, id)
+        && (inRightZone || zones.mayFallBack())
+        && (waits
+            || (weakened
+                && view.operationLasts(view.times().grace())
+                && untagged(last.primary()) < required));
+  }
+
+  /** Counts the running standbys that may enter a rule, and follow no other standby. */
+  private long untagged(NodeId primary) {
+    return new ZonePromise(view.state())
+        .allowed(primary, view.state().nodes().ids()).stream()
+            .filter(id -> !view.state().hasUpstreamTag(id) && !view.state().pauses().names(id))
+            .filter(id -> PrimaryChoiceResult.mayAcknowledge(view, id) && isAttached(id))
+            .count();
+  }
+
+  /**
+   * Returns the standby that has this address; empty for the primary, or a server without agent.
+   */
+  public Optional<NodeId> standbyAt(Upstream upstream) {
+    return view.state().nodes().byId().entrySet().stream()
+        .filter(e -> upstream.isStandby())
+        .filter(e -> e.getValue().settings().replicationAddress().equals(upstream.address()))
+        .map(Map.Entry::getKey)
+        .findFirst();
+  }
+
+  /** Returns what the node was told under its present grant, and so in this epoch. */
+  private Optional<Upstream> ordered(NodeId id) {
+    return view.report(id)
+        .flatMap(report ->
+            report.memory().goal() instanceof Goal.BeStandby goal
+                    && view.state().nodes().grantOf(id).equals(Optional.of(goal.grant()))
+                ? Optional.of(Upstream.of(goal))
+                : Optional.empty());
+  }
+
+  /** Each epoch has new grants, and an agent checks its history before it uses one. */
+  private boolean isAttached(NodeId id) {
+    return ordered(id).isPresent()
+        && view.runningStandby(id).flatMap(Standby::upstream).equals(ordered(id));
+  }
+
+  /**
+   * Whether a standby may get a new follower. One that was attached in an earlier epoch may still
+   * receive from a fenced primary, and would pass that on after the follower's history was checked.
+   */
+  private boolean carriesPrimarysWal(NodeId upstream) {
+    Timeline timeline = view.state().primaryEpochs().getLast().timeline();
+    return isAttached(upstream)
+        && !isUnfit(upstream)
+        && view.runningStandby(upstream)
+            .filter(s -> s.end().timeline().equals(timeline))
+            .isPresent()
+        && view.progress(upstream).steadySince().isPresent();
+  }
+
+  /** Whether the upstream is known to send nothing, or may send WAL of another history. */
+  private boolean isUnfit(NodeId upstream) {
+    ClusterState state = view.state();
+    return state.pauses().names(upstream)
+        || state.nodes().find(upstream).flatMap(Node::rebuild).isPresent()
+        || view.observations(upstream).isRestored()
+        || view.report(upstream)
+            .filter(report ->
+                switch (report.server()) {
+                  case Standby standby -> !NodeAdmission.isOnHistory(view, standby);
+                  case ObservedServer.Unresponsive _ -> false;
+                  case ObservedServer.Primary _,
+                      ObservedServer.Down _,
+                      ObservedServer.Absent _,
+                      ObservedServer.Unusable _ ->
+                      true;
+                })
+            .isPresent();
+  }
+
+  /** A silent agent alone is no failure: its server may send WAL as before. */
+  private boolean hasFailed(NodeId upstream, NodeId follower) {
+    Duration limit = view.report(upstream).isEmpty() ? view.times().grace() : view.times().stuck();
+    return isUnfit(upstream) || view.progress(follower).isStalledFor(limit);
+  }
+
+  /** The wait doubles with each fallback, because an upstream may be healthy and out of reach. */
+  private boolean isWorthMoving(NodeId id, NodeId upstream) {
+    StreamProgress own = view.progress(id);
+    StreamProgress other = view.progress(upstream);
+    Duration wait =
+        view.times().stuck().multipliedBy(1L << Math.clamp(own.fallbacks() - 1, 0, MAX_DOUBLINGS));
+    return carriesPrimarysWal(upstream)
+        && other.isSteadyFor(wait, view.now())
+        && own.end().bytesSince(other.end()) <= FailoverReadiness.USUAL_LAG_BYTES
+        && (own.fallbacks() == 0 || view.now().since(own.orderedSince()).compareTo(wait) >= 0);
+  }
+}

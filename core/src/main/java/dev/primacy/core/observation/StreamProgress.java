@@ -1,0 +1,101 @@
+package dev.primacy.core.observation;
+
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.ObservedServer.Standby;
+import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.wal.Lsn;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * How WAL has reached one standby lately, by its own reports. The primary does not see a cascading
+ * standby, and a WAL receiver also runs while it gets nothing.
+ *
+ * @param ordered the upstream in the standby's goal; empty under any other goal
+ * @param steadySince since when it has received WAL without a real break; empty if it does not
+ * @param stalledSince since when it has asked for WAL in vain; empty if it does not
+ * @param primaryEnd where the primary's WAL was known to end when the last report arrived
+ * @param fallbacks how often in succession it had to leave a standby for the primary
+ */
+public record StreamProgress(
+    Optional<Upstream> ordered,
+    MonoTime orderedSince,
+    Optional<MonoTime> steadySince,
+    Optional<MonoTime> stalledSince,
+    Lsn end,
+    Lsn primaryEnd,
+    MonoTime reportedAt,
+    int fallbacks) {
+
+  public static StreamProgress unknown(MonoTime now) {
+    return new StreamProgress(
+        Optional.empty(), now, Optional.empty(), Optional.empty(), Lsn.ZERO, Lsn.ZERO, now, 0);
+  }
+
+  public StreamProgress after(AgentReport report, Lsn primaryAt, Policy policy, MonoTime now) {
+    Optional<Upstream> goal =
+        report.memory().goal() instanceof Goal.BeStandby standby
+            ? Optional.of(Upstream.of(standby))
+            : Optional.empty();
+    boolean same = goal.equals(ordered);
+    Optional<MonoTime> stalled =
+        same ? stalledAfter(report.server(), primaryAt, now) : Optional.empty();
+    boolean steady =
+        report.server() instanceof Standby standby
+            && standby.receiving()
+            && !standby.lacksWal()
+            && !lasts(stalled, policy.times().grace(), now);
+    boolean unbroken = same && now.since(reportedAt).compareTo(policy.times().stuck()) < 0;
+    return new StreamProgress(
+        goal,
+        same ? orderedSince : now,
+        steady ? Optional.of(steadySince.filter(_ -> unbroken).orElse(now)) : Optional.empty(),
+        stalled,
+        report.server() instanceof Standby standby ? standby.end().lsn() : end,
+        primaryAt,
+        now,
+        fallbacksAfter(goal, policy.budget().calm(), now));
+  }
+
+  private Optional<MonoTime> stalledAfter(ObservedServer server, Lsn primaryAt, MonoTime now) {
+    Optional<MonoTime> stalled = Optional.of(stalledSince.orElse(now));
+    if (server instanceof ObservedServer.Unresponsive closed && closed.isClosedStandby()) {
+      return stalled;
+    }
+    if (!(server instanceof Standby standby) || standby.end().lsn().isAfter(end)) {
+      return Optional.empty();
+    }
+    if (standby.lacksWal() || (standby.receiving() && standby.end().lsn().isBefore(primaryAt))) {
+      return stalled;
+    }
+    // Without a receiver it is between two attempts, or replays its own WAL before the first.
+    return stalledSince.filter(_ -> !standby.receiving());
+  }
+
+  private int fallbacksAfter(Optional<Upstream> goal, Duration calm, MonoTime now) {
+    if (ordered.filter(Upstream::isStandby).isEmpty()) {
+      return fallbacks;
+    }
+    if (goal.filter(next -> !next.isStandby()).isPresent()) {
+      return fallbacks + 1;
+    }
+    return isSteadyFor(calm, now) ? 0 : fallbacks;
+  }
+
+  public boolean isSteadyFor(Duration time, MonoTime now) {
+    return lasts(steadySince, time, now);
+  }
+
+  /** Whether reports have shown a stall for so long. Silence is no stall. */
+  public boolean isStalledFor(Duration time) {
+    return lasts(stalledSince, time, reportedAt);
+  }
+
+  private static boolean lasts(Optional<MonoTime> since, Duration time, MonoTime now) {
+    return since.filter(at -> now.since(at).compareTo(time) >= 0).isPresent();
+  }
+}
