@@ -29,7 +29,7 @@ import dev.primacy.core.order.Lease;
 import dev.primacy.core.order.Order;
 import dev.primacy.fencing.AgentStateFile;
 import dev.primacy.fencing.LeaseFile;
-import dev.primacy.fencing.LeaseWatchdog;
+import dev.primacy.fencing.LeaseTimer;
 import dev.primacy.metrics.AgentMetric;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.Metrics;
@@ -73,7 +73,7 @@ public final class Agent implements AutoCloseable {
   private final AgentSettings settings;
   private final AgentStateFile stateFile;
   private final ServerGate server;
-  private final LeaseWatchdog leases;
+  private final LeaseTimer leases;
   private final AgentLoopThread loop;
   private final Thread control;
   private final ManagerLinks links;
@@ -150,7 +150,7 @@ public final class Agent implements AutoCloseable {
                     settings.node()),
                 () -> primary,
                 path -> path.toFile().getUsableSpace()));
-    leases = new LeaseWatchdog(file, () -> server.postgres().quit());
+    leases = new LeaseTimer(file, () -> server.postgres().quit());
     leases.keep(controller.lease());
     loop =
         new AgentLoopThread(

@@ -13,7 +13,7 @@ import dev.primacy.core.node.NodeControllerResult;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.fencing.AgentStateFile;
-import dev.primacy.fencing.LeaseWatchdog;
+import dev.primacy.fencing.LeaseTimer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
@@ -42,7 +42,7 @@ final class AgentLoopThread implements Runnable {
   private final AgentLoop loop;
   private final LocalServer server;
   private final AgentStateFile stateFile;
-  private final LeaseWatchdog leases;
+  private final LeaseTimer leases;
   private final Consumer<AgentReport> publish;
   private final Runnable onStateFileFound;
   private final Runnable onIteration;
@@ -71,7 +71,7 @@ final class AgentLoopThread implements Runnable {
       AgentLoop loop,
       LocalServer server,
       AgentStateFile stateFile,
-      LeaseWatchdog leases,
+      LeaseTimer leases,
       Consumer<AgentReport> publish,
       Runnable onStateFileFound,
       Runnable onIteration) {

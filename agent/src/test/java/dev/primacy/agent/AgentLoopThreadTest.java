@@ -26,7 +26,7 @@ import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.fencing.AgentStateFile;
 import dev.primacy.fencing.LeaseFile;
-import dev.primacy.fencing.LeaseWatchdog;
+import dev.primacy.fencing.LeaseTimer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,7 +69,7 @@ final class AgentLoopThreadTest {
   private volatile CompletableFuture<Boolean> stall = CompletableFuture.completedFuture(true);
   private AgentLoopThread loop;
   private AgentStateFile promises;
-  private LeaseWatchdog leases;
+  private LeaseTimer leases;
   private Thread control;
 
   @BeforeEach
@@ -79,7 +79,7 @@ final class AgentLoopThreadTest {
     promises = AgentStateFile.open(state, new ClusterId("demo"), NODE);
     NodeController controller =
         new NodeController(NODE, NodeSettings.at("b.example:5432"), memory, Optional.empty(), 3);
-    leases = new LeaseWatchdog(new LeaseFile(state), () -> {});
+    leases = new LeaseTimer(new LeaseFile(state), () -> {});
     loop =
         new AgentLoopThread(
             new AgentLoop(controller, AgentLoop.Pace.DEFAULT),

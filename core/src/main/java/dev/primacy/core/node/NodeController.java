@@ -296,7 +296,7 @@ public final class NodeController {
    * process.
    */
   public Optional<Lease> lease() {
-    return memory.isPassive() ? Optional.empty() : lease; // so no watchdog acts
+    return memory.isPassive() ? Optional.empty() : lease; // so no timer stops the server
   }
 
   /**

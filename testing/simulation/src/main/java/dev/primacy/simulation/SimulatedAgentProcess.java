@@ -33,7 +33,7 @@ final class SimulatedAgentProcess {
   private final long incarnation;
   private final AgentLoop loop;
   private final SimulatedServer server;
-  private final LeaseWatchdog lease;
+  private final LeaseTimer lease;
   private final SimulatedProcess process;
   // Events that arrive while the control thread waits for its disk or its server.
   private final Deque<AgentEvent> inbox = new ArrayDeque<>();
@@ -59,7 +59,7 @@ final class SimulatedAgentProcess {
     this.seen = server.observe();
     this.process =
         new SimulatedProcess(world.clock(), world.random(), world.scenario().pace().step());
-    this.lease = new LeaseWatchdog(world, agent, clock, process);
+    this.lease = new LeaseTimer(world, agent, clock, process);
     NodeController controller =
         new NodeController(
             agent.node(),
@@ -276,11 +276,11 @@ final class SimulatedAgentProcess {
   }
 
   /**
-   * The simulated agent's lease watchdog, which runs beside the agent's control thread. It saves
+   * The simulated agent's lease timer, which runs beside the agent's control thread. It saves
    * the lease for the next process. When the lease expires, it stops the server, even if the
    * control thread is blocked.
    */
-  static final class LeaseWatchdog {
+  static final class LeaseTimer {
 
     private static final long AGAIN = 500_000;
 
@@ -290,7 +290,7 @@ final class SimulatedAgentProcess {
     private final SimulatedProcess process;
     private Optional<Lease> held = Optional.empty();
 
-    LeaseWatchdog(
+    LeaseTimer(
         World world, SimulatedAgent agent, SimulatedAgentClock clock, SimulatedProcess process) {
       this.world = world;
       this.agent = agent;

@@ -17,17 +17,17 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class LeaseWatchdogTest {
+final class LeaseTimerTest {
 
   private static final long PATIENCE_SECONDS = 30;
 
   @TempDir private Path directory;
   private final CompletableFuture<Long> quit = new CompletableFuture<>();
-  private LeaseWatchdog keeper;
+  private LeaseTimer keeper;
 
   @BeforeEach
   void start() {
-    keeper = new LeaseWatchdog(new LeaseFile(directory), () -> quit.complete(System.nanoTime()));
+    keeper = new LeaseTimer(new LeaseFile(directory), () -> quit.complete(System.nanoTime()));
   }
 
   @AfterEach
@@ -39,7 +39,7 @@ final class LeaseWatchdogTest {
     return new Lease(1, new MonoTime(asked), Duration.ofMillis(millis));
   }
 
-  /** The watchdog must work without further calls, because the agent's loop may be blocked. */
+  /** The timer must work without further calls, because the agent's loop may be blocked. */
   @Test
   void endsTheServerByItselfWhenTheLeaseIsOver() throws Exception {
     long asked = System.nanoTime();
@@ -52,8 +52,8 @@ final class LeaseWatchdogTest {
   @Test
   void triesAgainIfTheServerCannotBeSignalled() {
     AtomicInteger attempts = new AtomicInteger();
-    try (LeaseWatchdog stubborn =
-        new LeaseWatchdog(
+    try (LeaseTimer stubborn =
+        new LeaseTimer(
             new LeaseFile(directory),
             () -> {
               attempts.incrementAndGet();

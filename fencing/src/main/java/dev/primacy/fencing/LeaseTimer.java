@@ -16,9 +16,9 @@ import org.slf4j.LoggerFactory;
  * Stops PostgreSQL when the agent's lease expires, even if the agent's loop is blocked. It also
  * saves the lease to disk for the next agent process.
  */
-public final class LeaseWatchdog implements AutoCloseable {
+public final class LeaseTimer implements AutoCloseable {
 
-  private static final Logger LOGGER = LoggerFactory.getLogger(LeaseWatchdog.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(LeaseTimer.class);
 
   private static final long AGAIN_MILLIS = 500;
 
@@ -28,7 +28,7 @@ public final class LeaseWatchdog implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("lease").daemon().factory());
   // A thread of its own, because a hanging disk must block neither the agent's loop nor the
-  // watchdog.
+  // timer.
   private final ExecutorService disk =
       Executors.newSingleThreadExecutor(Thread.ofPlatform().name("lease-file").daemon().factory());
 
@@ -37,7 +37,7 @@ public final class LeaseWatchdog implements AutoCloseable {
   /**
    * @param quit stops the server at once; called when the lease has expired
    */
-  public LeaseWatchdog(LeaseFile file, Runnable quit) {
+  public LeaseTimer(LeaseFile file, Runnable quit) {
     this.file = file;
     this.quit = quit;
   }
