@@ -17,3 +17,5 @@ primacy_postgres_tls: {}
 primacy_log: {}
 primacy_raft: {}
 primacy_on_role_change: {}
+primacy_watchdog: {}
+primacy_fence: {}

@@ -86,6 +86,14 @@ argument_specs:
         description: The time limits of the managers, as `manager.raft` in docs/reference/configuration.md.
         type: dict
         default: {}
+      primacy_watchdog:
+        description: The watchdog that backs this node's lease, as `agent.watchdog`. The user postgres gets its `device`.
+        type: dict
+        default: {}
+      primacy_fence:
+        description: How the managers switch this node's host off, with `program`, `options`, `secrets` and `timeout`.
+        type: dict
+        default: {}
       primacy_on_role_change:
         description: The command that the agent runs after a change of role, and its timeout, as `agent.on_role_change`.
         type: dict

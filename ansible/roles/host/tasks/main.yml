@@ -143,6 +143,10 @@
     creates: /usr/bin/primacy
   when: "'/usr/bin/primacy' not in primacy_found.stdout"
 
+- name: Prepare the watchdog and the fence commands
+  ansible.builtin.include_tasks: fences.yml
+  when: (primacy_is_node and primacy_watchdog | length > 0) or (primacy_is_manager and primacy_fenced_hosts | length > 0)
+
 - name: Write the configuration
   ansible.builtin.template:
     src: primacy.yaml.j2

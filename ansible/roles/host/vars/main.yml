@@ -67,3 +67,5 @@ primacy_bin_dir: "{{ primacy_server.bin_dir | default('/usr/lib/postgresql/%s/bi
 primacy_socket_dir: "{{ primacy_server.admin.socket | default('/var/run/postgresql') }}"
 primacy_port: "{{ primacy_adopted_server.port | default(5432) }}"
 primacy_is_unmanaged: "{{ primacy_status_of_cluster.phase | default('') in ['PHASE_OBSERVING', 'PHASE_ADOPTING'] }}"
+primacy_fenced_hosts: "{{ groups['all'] | map('extract', hostvars) | selectattr('primacy_fence', 'defined') | selectattr('primacy_fence')
+  | map(attribute='inventory_hostname') | list }}"

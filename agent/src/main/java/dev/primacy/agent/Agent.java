@@ -28,6 +28,7 @@ import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.order.Order;
 import dev.primacy.fencing.AgentStateFile;
+import dev.primacy.fencing.HostWatchdog;
 import dev.primacy.fencing.LeaseFile;
 import dev.primacy.fencing.LeaseTimer;
 import dev.primacy.metrics.AgentMetric;
@@ -35,6 +36,7 @@ import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.monitor.AcknowledgedCommitProbe;
 import dev.primacy.monitor.ActivityInspector;
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.PostgresPrerequisites;
 import dev.primacy.postgres.config.DebianCluster;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -48,6 +50,8 @@ import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -70,10 +74,16 @@ public final class Agent implements AutoCloseable {
   private static final int FEATURE_LEVEL = 1;
   private static final int CERTIFICATE_SECONDS = 5;
 
+  // With the limits of HostShutdown, they must be shorter than TimeoutStopSec of the systemd unit.
+  private static final Duration FOR_MANAGERS = Duration.ofSeconds(15);
+  private static final Duration FOR_SERVER_END = Duration.ofSeconds(10);
+  private static final Duration INTERVAL = Duration.ofMillis(20);
+
   private final AgentSettings settings;
   private final AgentStateFile stateFile;
   private final ServerGate server;
   private final LeaseTimer leases;
+  private final Optional<HostWatchdog> watchdog;
   private final AgentLoopThread loop;
   private final Thread control;
   private final ManagerLinks links;
@@ -152,12 +162,14 @@ public final class Agent implements AutoCloseable {
                 path -> path.toFile().getUsableSpace()));
     leases = new LeaseTimer(file, () -> server.postgres().quit());
     leases.keep(controller.lease());
+    watchdog = settings.watchdog().map(given -> new HostWatchdog(given, controller.lease()));
     loop =
         new AgentLoopThread(
             new AgentLoop(controller, AgentLoop.Pace.DEFAULT),
             measured,
             stateFile,
             leases,
+            watchdog,
             this::publish,
             () -> ended.complete(new End("its state file has appeared", true)),
             onIteration);
@@ -308,6 +320,7 @@ public final class Agent implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    disarmWatchdog();
     loop.stop();
     links.close();
     scheduler.shutdownNow();
@@ -317,6 +330,7 @@ public final class Agent implements AutoCloseable {
     role.close();
     verifier.close();
     leases.close();
+    watchdog.ifPresent(HostWatchdog::close);
     server.close();
     stateFile.close();
   }
@@ -333,10 +347,47 @@ public final class Agent implements AutoCloseable {
     HostShutdown.handOver(
         () -> lastReport.map(AgentGauges.TimedReport::report),
         () -> ManagerLink.handOver(links.all(), settings.cluster(), settings.node()));
+    disarmWatchdog();
     loop.stop();
     control.join();
     HostShutdown.stop(server);
     role.hostShutsDown();
+  }
+
+  /**
+   * Disarms the watchdog before a planned end of the agent. The managers must first record that it
+   * no longer backs the lease. Without their answer, only the end of PostgreSQL makes that safe.
+   */
+  private void disarmWatchdog() throws IOException {
+    watchdog.ifPresent(HostWatchdog::leave);
+    if (awaitDisarmed(FOR_MANAGERS)) {
+      return;
+    }
+    LOGGER.error(
+        "the managers have not confirmed that the agent may disarm the watchdog, so PostgreSQL is"
+            + " stopped and writes fail until a primary is chosen again");
+    server.postgres().quit();
+    if (!awaitDisarmed(FOR_SERVER_END)) {
+      LOGGER.error("PostgreSQL does not end, so the watchdog will reset this host");
+    }
+  }
+
+  private boolean awaitDisarmed(Duration limit) throws IOException {
+    try {
+      return Deadline.in(limit).await(INTERVAL, this::isDisarmed);
+    } catch (SQLException e) {
+      throw new IOException(e);
+    }
+  }
+
+  private boolean isDisarmed() {
+    if (watchdog.filter(HostWatchdog::isArmed).isEmpty()) {
+      return true;
+    }
+    if (!control.isAlive()) {
+      var _ = loop.observe();
+    }
+    return false;
   }
 
   private void requestCommit() {
@@ -452,8 +503,10 @@ public final class Agent implements AutoCloseable {
         .remoteApply(made.memory().goal().asPrimary().map(Goal.BePrimary::remoteApply));
     AgentReport report = made.with(nodeSettings); // a reload may have changed the tags
 
+    ServerDetails.Builder observed = server.details().toBuilder();
+    watchdog.ifPresent(device -> device.describe(observed));
     ServerDetails details =
-        server.details().toBuilder()
+        observed
             .addAllFindings(role.failure().stream().toList())
             .addAllFindings(ports.findings())
             .addAllFindings(otherTools.findings())

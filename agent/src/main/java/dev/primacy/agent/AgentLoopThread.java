@@ -7,12 +7,14 @@ import dev.primacy.core.node.AgentLoop;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.node.LongRunningEffects;
 import dev.primacy.core.node.NodeControllerResult;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.fencing.AgentStateFile;
+import dev.primacy.fencing.HostWatchdog;
 import dev.primacy.fencing.LeaseTimer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -43,6 +45,7 @@ final class AgentLoopThread implements Runnable {
   private final LocalServer server;
   private final AgentStateFile stateFile;
   private final LeaseTimer leases;
+  private final Optional<HostWatchdog> watchdog;
   private final Consumer<AgentReport> publish;
   private final Runnable onStateFileFound;
   private final Runnable onIteration;
@@ -72,6 +75,7 @@ final class AgentLoopThread implements Runnable {
       LocalServer server,
       AgentStateFile stateFile,
       LeaseTimer leases,
+      Optional<HostWatchdog> watchdog,
       Consumer<AgentReport> publish,
       Runnable onStateFileFound,
       Runnable onIteration) {
@@ -79,6 +83,7 @@ final class AgentLoopThread implements Runnable {
     this.server = server;
     this.stateFile = stateFile;
     this.leases = leases;
+    this.watchdog = watchdog;
     this.publish = publish;
     this.onStateFileFound = onStateFileFound;
     this.onIteration = onIteration;
@@ -143,10 +148,11 @@ final class AgentLoopThread implements Runnable {
     switch (action) {
       case AgentAction.Observe _ -> {
         noteGoal();
-        pendingResult = Optional.of(new AgentEvent.ObservationFinished(server.observe()));
+        pendingResult = Optional.of(new AgentEvent.ObservationFinished(observe()));
       }
       case AgentAction.Save(AgentMemory memory) -> {
         save(memory);
+        watchdog.ifPresent(device -> device.accepted(memory));
         pendingResult = Optional.of(new AgentEvent.MemorySaved());
       }
       case AgentAction.Perform(LocalEffect effect) when LongRunningEffects.is(effect) ->
@@ -160,9 +166,20 @@ final class AgentLoopThread implements Runnable {
         published = Optional.of(report);
         publish.accept(report);
       }
-      case AgentAction.KeepLease(var lease) -> leases.keep(lease);
+      case AgentAction.KeepLease(var lease) -> {
+        leases.keep(lease);
+        watchdog.ifPresent(device -> device.keep(lease));
+      }
       case AgentAction.WakeAt(MonoTime time) -> wakeAt = time;
     }
+  }
+
+  /** Observes the server, and lets the watchdog follow. Others may call it once this has ended. */
+  LocalFacts observe() {
+    LocalFacts facts = server.observe();
+    return watchdog
+        .map(device -> facts.withWatchdog(device.follow(loop.memory(), facts.server())))
+        .orElse(facts);
   }
 
   private void noteGoal() {

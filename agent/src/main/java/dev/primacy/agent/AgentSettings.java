@@ -6,6 +6,7 @@ import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.fencing.WatchdogSettings;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.tls.TlsFiles;
 import java.nio.file.Path;
@@ -33,7 +34,8 @@ public record AgentSettings(
     NodeSettings settings,
     Optional<TlsFiles> tls,
     Optional<RoleChangeCommand> onRoleChange,
-    Optional<Path> scratchDir) {
+    Optional<Path> scratchDir,
+    Optional<WatchdogSettings> watchdog) {
 
   public AgentSettings {
     managers = List.copyOf(managers);
@@ -51,6 +53,7 @@ public record AgentSettings(
         settings.withTagsOf(changed.settings),
         tls,
         changed.onRoleChange,
-        scratchDir);
+        scratchDir,
+        watchdog);
   }
 }

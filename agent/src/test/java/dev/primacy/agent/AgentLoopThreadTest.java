@@ -86,6 +86,7 @@ final class AgentLoopThreadTest {
             server,
             promises,
             leases,
+            Optional.empty(),
             reports::add,
             () -> end.complete(new AssertionError("its state file was replaced")),
             () -> {

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -39,11 +40,12 @@ public final class ProgramRunner {
    *
    * @param failure what went wrong, with the program's name; empty after a success
    * @param output the end of the output; for a program that did not finish, the reason
+   * @param exitCode empty for a program that did not finish
    */
-  public record Ended(Optional<String> failure, String output) {
+  public record Ended(Optional<String> failure, String output, OptionalInt exitCode) {
 
     private static Ended unfinished(String reason) {
-      return new Ended(Optional.of(reason), reason);
+      return new Ended(Optional.of(reason), reason, OptionalInt.empty());
     }
 
     public boolean succeeded() {
@@ -133,10 +135,14 @@ public final class ProgramRunner {
 
   /** Runs a command with a short input in the root directory. One that cannot start has failed. */
   public static Ended run(List<String> command, String input, Duration limit) {
+    return run(command, input, Deadline.in(limit));
+  }
+
+  public static Ended run(List<String> command, String input, Deadline deadline) {
     ProgramRunner program = new ProgramRunner(command).inRootDirectory();
     program.input = input;
     try {
-      return program.run(Deadline.in(limit));
+      return program.run(deadline);
     } catch (IOException e) {
       return Ended.unfinished(FailureText.of(e));
     }
@@ -166,7 +172,7 @@ public final class ProgramRunner {
         }
       }
       reader.join(LAST_OUTPUT_TIMEOUT.toMillis());
-      return result(outputComplete || process.exitValue() == 0);
+      return result(process.exitValue());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return Ended.unfinished(name() + " was interrupted");
@@ -213,14 +219,17 @@ public final class ProgramRunner {
     }
   }
 
-  private synchronized Ended result(boolean succeeded) {
+  private synchronized Ended result(int exitCode) {
     String text = output.toString();
-    if (succeeded) {
-      return new Ended(Optional.empty(), text);
+    if (outputComplete || exitCode == 0) {
+      return new Ended(Optional.empty(), text, OptionalInt.of(exitCode));
     }
     List<String> lines = text.lines().toList();
     List<String> last = lines.subList(Math.max(0, lines.size() - LINES_IN_MESSAGE), lines.size());
-    return new Ended(Optional.of(name() + " failed: " + String.join(" / ", last)), text);
+    return new Ended(
+        Optional.of(name() + " failed: " + String.join(" / ", last)),
+        text,
+        OptionalInt.of(exitCode));
   }
 
   private String name() {

@@ -16,6 +16,7 @@ import dev.primacy.core.observation.VerdictWithEvidence;
 import dev.primacy.manager.agents.AgentStreams;
 import dev.primacy.manager.control.ControlLoop;
 import dev.primacy.manager.control.RecordCopies;
+import dev.primacy.manager.fences.FenceRunner;
 import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
@@ -25,6 +26,7 @@ import dev.primacy.wire.ApiEnums;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.SortedMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +42,7 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
   private final ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> log;
   private final AgentStreams agents;
   private final Prober prober;
+  private final FenceRunner fences;
   private final PeerManagers peers;
   private final AgentStreams.Inbox inbox;
   private final Metrics metrics;
@@ -52,6 +55,7 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
       ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> log,
       AgentStreams agents,
       Prober prober,
+      FenceRunner fences,
       PeerManagers peers,
       AgentStreams.Inbox inbox,
       Metrics metrics,
@@ -60,6 +64,7 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
     this.log = log;
     this.agents = agents;
     this.prober = prober;
+    this.fences = fences;
     this.peers = peers;
     this.inbox = inbox;
     this.metrics = metrics;
@@ -77,10 +82,17 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
       case ControllerOutput.ProbeNow(var node) -> probe(cluster, node);
       case ControllerOutput.Ask(var standby, var node) ->
           address(cluster, node).ifPresent(a -> agents.ask(cluster, standby, node, a));
+      case ControllerOutput.SwitchOff request -> fences.start(cluster, request);
+      case ControllerOutput.CancelSwitchOff(var request) -> fences.cancel(cluster, request);
       case ControllerOutput.Waiting(var reason) ->
           LOGGER.debug("cluster={} waiting={}", cluster, reason);
       case ControllerOutput.Judged(var node, var judgement) -> judged(cluster, node, judgement);
     }
+  }
+
+  @Override
+  public SortedMap<NodeId, Duration> fenceCommands(ClusterId cluster) {
+    return fences.timeouts(cluster);
   }
 
   private void judged(ClusterId cluster, NodeId node, VerdictWithEvidence judgement) {

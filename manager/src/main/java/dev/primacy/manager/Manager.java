@@ -17,6 +17,8 @@ import dev.primacy.manager.control.ControlLoop;
 import dev.primacy.manager.control.HighWaterMarkFile;
 import dev.primacy.manager.control.LeadershipMover;
 import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.fences.FenceRunner;
+import dev.primacy.manager.fences.FenceTests;
 import dev.primacy.manager.group.GroupJoiner;
 import dev.primacy.manager.group.LeaveGroupHandler;
 import dev.primacy.manager.group.MembershipWatch;
@@ -58,6 +60,7 @@ public final class Manager implements AutoCloseable {
   private final ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> log;
   private final TopologyPublisher topology;
   private final ControlLoop loop;
+  private final FenceRunner fences;
   private final PoolerStreams poolers;
   private final HighWaterMarkFile marks;
   private final AuditQueue history;
@@ -101,12 +104,14 @@ public final class Manager implements AutoCloseable {
     Prober prober = new Prober(settings.id());
     OperationCounts operations = new OperationCounts(metrics, audit.millis());
     marks = new HighWaterMarkFile(settings.dataDir(), member.group().toString());
+    fences = new FenceRunner(settings, log, this::post);
+    FenceTests fenceTests = new FenceTests(settings, peers);
     loop =
         new ControlLoop(
             peers::count,
             marks.load(),
             new ControllerOutputRunner(
-                settings.id(), log, agents, prober, peers, this::post, metrics, audit),
+                settings.id(), log, agents, prober, fences, peers, this::post, metrics, audit),
             snapshot -> {
               published(snapshot, operations);
               events.published(snapshot);
@@ -119,7 +124,8 @@ public final class Manager implements AutoCloseable {
             onIteration);
     poolers = new PoolerStreams(loop::snapshots, log::status, this::post);
     ReplicatedClusters clusters = new ReplicatedClusters(log, loop::snapshots, peers::ping);
-    StatusQueries questions = new StatusQueries(settings, log, clusters, peers, agents, poolers);
+    StatusQueries questions =
+        new StatusQueries(settings, log, clusters, peers, agents, poolers, fenceTests);
     LeaveGroupHandler leaveGroup =
         new LeaveGroupHandler(
             settings, member, peers, reason -> ended.complete(new End(reason, true)));
@@ -129,7 +135,14 @@ public final class Manager implements AutoCloseable {
         new RequestRoutes(settings, member, peers, clusters, agents, poolers, questions, leaveGroup)
             .addTo(router));
     services.add(
-        new PeerService(settings, member, log::status, this::post, router, leaveGroup::leaveHere));
+        new PeerService(
+            settings,
+            member,
+            log::status,
+            this::post,
+            router,
+            leaveGroup::leaveHere,
+            fenceTests::here));
     history = new AuditQueue(request -> router.call(AuditServiceGrpc.getRecordMethod(), request));
     server = serve(settings, services);
     metrics.gauges(
@@ -247,6 +260,7 @@ public final class Manager implements AutoCloseable {
     topology.close();
     http.stop(0);
     loop.stop();
+    fences.close();
     log.close();
     peers.close();
   }

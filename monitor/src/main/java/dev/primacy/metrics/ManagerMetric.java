@@ -124,7 +124,7 @@ public enum ManagerMetric implements Metric {
       EVERY_MANAGER,
       "Failovers and switchovers that this manager saw end. `verdict` says why the old primary was"
           + " replaced (replaced_on_request for a switchover). `fence` says how it lost the power to"
-          + " acknowledge commits: quorum_detached, agent_confirmed, lease_expired,"
+          + " acknowledge commits: quorum_detached, agent_confirmed, lease_expired, watchdog, host_off,"
           + " operator_override, earlier, self_chosen (it stayed primary) or none (no node was"
           + " chosen). `outcome` is confirmed, aborted or superseded.",
       "cluster",

@@ -112,7 +112,10 @@ public final class ClusterStatusMapper {
             .setZonePromiseBroken(new ZonePromise(state).isBroken())
             .setLeasePending(
                 primaryEpoch.rules().stream()
-                    .anyMatch(r -> !r.lease().equals(policy.leaseFor(r.rule()))));
+                    .anyMatch(r ->
+                        !r.lease()
+                            .map(l -> l.backedBy(Optional.empty()))
+                            .equals(policy.leaseFor(r.rule()))));
     for (LoggedDurabilityRule rule : primaryEpoch.rules()) {
       switch (rule.stage()) {
         case ACTIVE -> {

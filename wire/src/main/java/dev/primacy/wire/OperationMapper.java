@@ -20,6 +20,7 @@ import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.evidence.FencingEvidence.AgentConfirmed;
 import dev.primacy.core.evidence.FencingEvidence.Earlier;
+import dev.primacy.core.evidence.FencingEvidence.HostOff;
 import dev.primacy.core.evidence.FencingEvidence.LeaseExpired;
 import dev.primacy.core.evidence.FencingEvidence.OperatorOverride;
 import dev.primacy.core.evidence.FencingEvidence.QuorumDetached;
@@ -163,7 +164,9 @@ public final class OperationMapper {
       case LeaseExpired l ->
           builder
               .setKind(FencingEvidenceKind.FENCING_EVIDENCE_KIND_LEASE_EXPIRED)
+              .setWatchdog(l.watchdog())
               .addAllCounts(l.counts().stream().map(OperationMapper::write).toList());
+      case HostOff _ -> builder.setKind(FencingEvidenceKind.FENCING_EVIDENCE_KIND_HOST_OFF);
       case Earlier _ -> builder.setKind(FencingEvidenceKind.FENCING_EVIDENCE_KIND_EARLIER);
     }
     return builder.build();
@@ -180,7 +183,9 @@ public final class OperationMapper {
           case FENCING_EVIDENCE_KIND_SELF_CHOSEN -> new SelfChosen(epoch, primary);
           case FENCING_EVIDENCE_KIND_OPERATOR_OVERRIDE ->
               new OperatorOverride(epoch, primary, message.getRequestedBy());
-          case FENCING_EVIDENCE_KIND_LEASE_EXPIRED -> new LeaseExpired(epoch, primary, counts);
+          case FENCING_EVIDENCE_KIND_LEASE_EXPIRED ->
+              new LeaseExpired(epoch, primary, counts, message.getWatchdog());
+          case FENCING_EVIDENCE_KIND_HOST_OFF -> new HostOff(epoch, primary);
           case FENCING_EVIDENCE_KIND_EARLIER -> new Earlier(epoch, primary);
           case FENCING_EVIDENCE_KIND_UNSPECIFIED, UNRECOGNIZED ->
               throw new IllegalArgumentException("unknown kind of fence");

@@ -165,6 +165,9 @@ public final class OrderMapper {
         primary.hasLeaseMillis()
             ? Optional.of(Duration.ofMillis(primary.getLeaseMillis()))
             : Optional.empty(),
+        primary.hasWatchdogMillis()
+            ? Optional.of(Duration.ofMillis(primary.getWatchdogMillis()))
+            : Optional.empty(),
         primary.hasIsolationLimitNanos()
             ? Optional.of(Duration.ofNanos(primary.getIsolationLimitNanos()))
             : Optional.empty(),
@@ -189,6 +192,7 @@ public final class OrderMapper {
     primary.skipped().forEach(skipped -> builder.addSkipped(ValueMapper.write(skipped)));
     primary.isolationLimit().map(Duration::toNanos).ifPresent(builder::setIsolationLimitNanos);
     primary.lease().map(Duration::toMillis).ifPresent(builder::setLeaseMillis);
+    primary.watchdog().map(Duration::toMillis).ifPresent(builder::setWatchdogMillis);
     return builder
         .setEpoch(primary.epoch().number())
         .setOrigin(ApiEnums.ORIGIN.write(primary.origin()))

@@ -21,6 +21,7 @@ import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -105,6 +106,7 @@ public final class ReportMapper {
     facts.storedTimeline().map(ValueMapper::write).ifPresent(builder::setStoredTimeline);
     builder.setArchivedTimeline(facts.archivedTimeline());
     facts.trouble().ifPresent(builder::setTrouble);
+    facts.watchdog().map(Duration::toMillis).ifPresent(builder::setWatchdogMillis);
     facts
         .shutdown()
         .ifPresent(s ->
@@ -133,7 +135,10 @@ public final class ReportMapper {
                     ? Optional.of(ValueMapper.read(facts.getStoredTimeline()))
                     : Optional.empty(),
                 facts.getArchivedTimeline(),
-                facts.getFailoverSlotsList()));
+                facts.getFailoverSlotsList(),
+                facts.hasWatchdogMillis()
+                    ? Optional.of(Duration.ofMillis(facts.getWatchdogMillis()))
+                    : Optional.empty()));
   }
 
   private static LocalFacts.Shutdown shutdown(Shutdown shutdown) {

@@ -132,14 +132,21 @@ public final class ValueMapper {
   }
 
   public static dev.primacy.api.v1.Policy.LeaseTerms write(LeaseTerms terms) {
-    return dev.primacy.api.v1.Policy.LeaseTerms.newBuilder()
+    var builder = dev.primacy.api.v1.Policy.LeaseTerms.newBuilder();
+    terms.watchdog().map(ValueMapper::write).ifPresent(builder::setWatchdog);
+    return builder
+        .setNeedsWatchdog(terms.needsWatchdog())
         .setLength(write(terms.length()))
         .setMargin(write(terms.margin()))
         .build();
   }
 
   public static LeaseTerms read(dev.primacy.api.v1.Policy.LeaseTerms terms) {
-    return new LeaseTerms(read(terms.getLength()), read(terms.getMargin()));
+    return new LeaseTerms(
+        read(terms.getLength()),
+        read(terms.getMargin()),
+        terms.getNeedsWatchdog(),
+        terms.hasWatchdog() ? Optional.of(read(terms.getWatchdog())) : Optional.empty());
   }
 
   public static dev.primacy.api.v1.Policy write(Policy policy) {

@@ -62,7 +62,8 @@ class RoundTripTest {
             41,
             DurabilityRule.any(1, List.of(grant)),
             40,
-            Optional.empty(),
+            Optional.of(Duration.ofSeconds(5)),
+            Optional.of(Duration.ofSeconds(6)),
             Optional.of(Duration.ofSeconds(30)),
             true,
             List.of(
@@ -101,6 +102,7 @@ class RoundTripTest {
                 41,
                 DurabilityRule.any(1, List.of(grant)),
                 40,
+                Optional.empty(),
                 Optional.empty(),
                 Optional.of(Duration.ofMillis(1_500)),
                 true,
@@ -232,7 +234,8 @@ class RoundTripTest {
             Optional.of(new LocalFacts.Shutdown(true, 4, "archiver")),
             Optional.of(new Timeline(3, 77)),
             5,
-            List.of("cdc"));
+            List.of("cdc"),
+            Optional.of(Duration.ofSeconds(6)));
     return new AgentReport(N1, settings, new Incarnation(1, 8), memory, facts, new MonoTime(-7));
   }
 }

@@ -157,7 +157,7 @@ public final class ClusterCommand implements Runnable {
       var length = policy.getLease().getLength();
       return !policy.hasLease()
           ? "; while the primary's agent is silent, there is no automatic failover"
-          : "; without an answer from any manager, the primary stops after %s (no watchdog)"
+          : "; without an answer from any manager, the primary stops after %s"
               .formatted(
                   Amounts.millis(
                       Duration.ofSeconds(length.getSeconds(), length.getNanos()).toMillis()));

@@ -9,6 +9,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.units.Units;
+import dev.primacy.fencing.WatchdogSettings;
 import dev.primacy.postgres.datadir.PostgresTls;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
@@ -30,6 +31,12 @@ final class AgentSection {
           "write a time above 0, such as 30s or 2min",
           RoleChangeCommand.DEFAULT_TIMEOUT,
           text -> Units.parseTime(text).filter(Duration::isPositive));
+
+  private static final SettingType<Duration> WATCHDOG_TIMEOUT =
+      new SettingType<>(
+          "write a time from 5s to 10min",
+          WatchdogSettings.DEFAULT_TIMEOUT,
+          text -> Units.parseTime(text).filter(t -> t.toSeconds() >= 5 && t.toSeconds() <= 600));
 
   private final Section section;
   private final HostSections.Network network;
@@ -76,6 +83,7 @@ final class AgentSection {
     NodeSettings settings = settings(server);
     Optional<RoleChangeCommand> onRoleChange =
         section.section("on_role_change").map(AgentSection::onRoleChange);
+    Optional<WatchdogSettings> watchdog = section.section("watchdog").map(AgentSection::watchdog);
     section.reportUnknown();
     Optional<TlsFiles> tls = network.certificate(holder);
     return new AgentSettings(
@@ -88,7 +96,8 @@ final class AgentSection {
         settings,
         tls,
         onRoleChange,
-        scratchDir);
+        scratchDir,
+        watchdog);
   }
 
   private Optional<HealthAddress> health() {
@@ -105,6 +114,15 @@ final class AgentSection {
             given.required("key_file", SettingType.PATH));
     given.reportUnknown();
     return files;
+  }
+
+  private static WatchdogSettings watchdog(Section given) {
+    WatchdogSettings watchdog =
+        new WatchdogSettings(
+            given.required("device", SettingType.PATH),
+            given.optional("timeout", WATCHDOG_TIMEOUT, WatchdogSettings.DEFAULT_TIMEOUT));
+    given.reportUnknown();
+    return watchdog;
   }
 
   private static RoleChangeCommand onRoleChange(Section given) {

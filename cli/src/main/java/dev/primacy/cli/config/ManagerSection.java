@@ -47,6 +47,7 @@ final class ManagerSection {
         raft.optional(
             "election_timeout", ELECTION_TIMEOUT, ManagerSettings.DEFAULT_ELECTION_TIMEOUT);
     raft.reportUnknown();
+    List<ManagerSettings.Fence> fences = FencesSection.read(section, findings);
     boolean isGroup = checkGroup(section, id, peers, findings);
     section.reportUnknown();
     return isGroup
@@ -57,7 +58,8 @@ final class ManagerSection {
                 peers,
                 network.certificate(new CertificateHolder(CertificateRole.MANAGER, id.name())),
                 electionTimeout,
-                zone))
+                zone,
+                fences))
         : Optional.empty();
   }
 

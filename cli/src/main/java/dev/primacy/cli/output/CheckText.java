@@ -1,6 +1,7 @@
 package dev.primacy.cli.output;
 
 import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.FenceFinding;
 import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
@@ -121,6 +122,13 @@ public final class CheckText {
     BackupText.summary(cluster).forEach(line -> passed.add(name + line));
     BackupText.warning(cluster).ifPresent(line -> warnings.add(name + line));
     BackupText.problem(cluster).ifPresent(line -> problems.add(name + line));
+    for (FenceFinding found : cluster.getFencesList()) {
+      switch (found.getLevel()) {
+        case FENCE_FINDING_LEVEL_OK -> passed.add(name + found.getSentence());
+        case FENCE_FINDING_LEVEL_PROBLEM -> problems.add(name + found.getSentence());
+        default -> warnings.add(name + found.getSentence());
+      }
+    }
     PoolersText.summary(cluster).ifPresent(line -> passed.add(name + line));
     PoolersText.problems(cluster).forEach(line -> problems.add(name + line));
     for (NodeStatus node : cluster.getNodesList()) {

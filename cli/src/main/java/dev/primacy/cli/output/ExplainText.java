@@ -67,6 +67,7 @@ public final class ExplainText {
       text.lines.add(answer.getCluster() + ": no change of primary is recorded");
     }
     text.addNow(answer);
+    answer.getFencesList().forEach(found -> text.title("fencing", found.getSentence()));
     return List.copyOf(text.lines);
   }
 
@@ -203,8 +204,11 @@ public final class ExplainText {
           case FENCING_EVIDENCE_KIND_OPERATOR_OVERRIDE ->
               fence.getRequestedBy() + " confirmed that it is down";
           case FENCING_EVIDENCE_KIND_LEASE_EXPIRED ->
-              "its lease has expired, so its agent has stopped it; no watchdog enforced this"
+              (fence.getWatchdog()
+                      ? "its lease has expired, so its agent has stopped it or the watchdog has reset its host"
+                      : "its lease has expired, so its agent has stopped it; no watchdog enforced this")
                   + fence.getCountsList().stream().map(c -> "; " + count(c)).collect(joining());
+          case FENCING_EVIDENCE_KIND_HOST_OFF -> "the fence command confirmed that its host is off";
           case FENCING_EVIDENCE_KIND_EARLIER -> "already fenced in an earlier failover";
           case FENCING_EVIDENCE_KIND_UNSPECIFIED, UNRECOGNIZED ->
               "by evidence unknown to this version of primacy";

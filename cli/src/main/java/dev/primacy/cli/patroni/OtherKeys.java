@@ -33,7 +33,7 @@ final class OtherKeys {
               "only for a new database; yours exists, and keeps its locale, roles and client rules"),
           lost(
               "watchdog",
-              "Primacy uses no watchdog device; keep synchronous.standbys above 0, so that a replaced primary cannot acknowledge commits"),
+              "no watchdog is needed while commits wait for a standby; otherwise set agent.watchdog, as docs/guides/fencing.md describes"),
           lost(
               "slots",
               "existing slots stay, but Primacy creates none. Physical ones survive a failover: docs/guides/slots.md. Logical ones do ONLY on PostgreSQL 17 or later, with failover = true: docs/guides/change-data-capture.md"),

@@ -168,6 +168,11 @@ public final class EnumText {
               + " acknowledge commits";
       case NO_ACTION_REASON_WAITING_FOR_LEASE ->
           "waiting until the old primary's lease has expired";
+      case NO_ACTION_REASON_WAITING_FOR_FENCE_COMMAND ->
+          "waiting until the fence command confirms that the old primary's host is off";
+      case NO_ACTION_REASON_FENCE_COMMAND_FAILED ->
+          "no standby is promoted, because the fence command has failed and the old primary may"
+              + " still acknowledge commits; to see why: primacy explain";
       case NO_ACTION_REASON_CANDIDATES_INCOMPLETE ->
           "no standby is promoted, because no reachable node is known to hold every acknowledged"
               + " commit";

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.agent.AgentSettings;
 import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.fencing.FenceCommand;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
@@ -60,6 +61,35 @@ final class HostConfigurationTest {
             home.resolve("secret"),
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     Files.writeString(secret, "s3cret\n");
+  }
+
+  private static String withFence(String keys) {
+    return GOOD.replace(
+        "  peers:",
+        "  fences: [{cluster: orders, node: pg1, program: /sbin/fence_x, %s}]\n  peers:"
+            .formatted(keys));
+  }
+
+  @Test
+  void readsAFenceCommand() throws IOException {
+    String text = withFence("options: {plug: 7}, secrets_file: SECRET, timeout: 20s");
+    FenceCommand command =
+        good(HostConfiguration.manager(write(text), Map.of())).fences().getFirst().command();
+    assertThat(command.options()).isEqualTo(Map.of("plug", "7"));
+    assertThat(command.secretsFile()).contains(home.resolve("secret"));
+    assertThat(command.timeout()).hasSeconds(20);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"action: reboot, leave the action", "password: s3cret, secrets_file"})
+  void refusesAnOptionOfAFenceCommand(String option, String fix) throws IOException {
+    assertThat(
+            HostConfiguration.manager(
+                write(withFence("options: {%s}".formatted(option))), Map.of()))
+        .isInstanceOf(HostConfiguration.Result.Bad.class)
+        .asString()
+        .contains(fix)
+        .doesNotContain("s3cret");
   }
 
   @Test

@@ -2,7 +2,10 @@ package dev.primacy.consensus.codec;
 
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.Entry.Change;
+import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.LeaseTerms;
+import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
@@ -14,6 +17,7 @@ import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.OperationMapper;
 import dev.primacy.wire.PauseMapper;
 import dev.primacy.wire.ValueMapper;
+import java.time.Duration;
 import java.util.Optional;
 
 /** Converts log entries, which managers propose, to protobuf and back. */
@@ -23,6 +27,9 @@ final class EntryCodec {
 
   /** The feature level that a manager needs to apply the entry. */
   static int levelOf(Entry entry) {
+    if (namesNewFence(entry.change())) {
+      return 3;
+    }
     return switch (entry.change()) {
       // An older manager would overlook the promise of another zone, and break it as the leader.
       case Change.CreateCluster c when c.configuration().policy().otherZone() -> 3;
@@ -38,6 +45,24 @@ final class EntryCodec {
       // follow.
       case Change.RaiseFeatureLevel(int level) -> level;
     };
+  }
+
+  /** Whether the change mentions a watchdog or a fence command. */
+  private static boolean namesNewFence(Change change) {
+    return switch (change) {
+      case Change.CreateCluster create -> needsWatchdog(create.configuration().policy());
+      case Change.RecoverCluster recover -> needsWatchdog(recover.record().policy());
+      case Change.InCluster(_, _, ReplicatedCommand.ChangeConfiguration next) ->
+          needsWatchdog(next.policy());
+      case Change.InCluster(_, _, ReplicatedCommand.ChangeRule next) -> next.watchdog().isPresent();
+      case Change.InCluster(_, _, ReplicatedCommand.Choose choose) ->
+          choose.choice().fences().stream().anyMatch(FencingEvidence.HostOff.class::isInstance);
+      default -> false;
+    };
+  }
+
+  private static boolean needsWatchdog(Policy policy) {
+    return policy.lease().filter(LeaseTerms::needsWatchdog).isPresent();
   }
 
   static CommandProto.Entry write(Entry entry) {
@@ -161,9 +186,10 @@ final class EntryCodec {
                   .setEpoch(epoch.number())
                   .setChoice(OperationMapper.write(choice)));
       case ReplicatedCommand.Confirm confirm -> builder.setConfirm(write(confirm));
-      case ReplicatedCommand.ChangeRule(var rule) ->
-          builder.setChangeRule(
-              CommandProto.ChangeRule.newBuilder().setRule(ValueMapper.write(rule)));
+      case ReplicatedCommand.ChangeRule(var rule, var watchdog) -> {
+        var change = builder.getChangeRuleBuilder().setRule(ValueMapper.write(rule));
+        watchdog.map(Duration::toMillis).ifPresent(change::setWatchdogMillis);
+      }
       case ReplicatedCommand.ActivateRule activate -> builder.setActivateRule(write(activate));
       case ReplicatedCommand.GrantSyncStandby(var node) ->
           builder.setGrantSyncStandby(
@@ -279,7 +305,11 @@ final class EntryCodec {
               OperationMapper.read(command.getChoose().getChoice()));
       case CONFIRM -> read(command.getConfirm());
       case CHANGE_RULE ->
-          new ReplicatedCommand.ChangeRule(ValueMapper.read(command.getChangeRule().getRule()));
+          new ReplicatedCommand.ChangeRule(
+              ValueMapper.read(command.getChangeRule().getRule()),
+              Optional.of(command.getChangeRule())
+                  .filter(CommandProto.ChangeRule::hasWatchdogMillis)
+                  .map(change -> Duration.ofMillis(change.getWatchdogMillis())));
       case ACTIVATE_RULE -> read(command.getActivateRule());
       case GRANT_SYNC_STANDBY ->
           new ReplicatedCommand.GrantSyncStandby(

@@ -3,6 +3,7 @@ package dev.primacy.core.candidate;
 import static dev.primacy.core.safeguard.Safeguard.ASYNC_FLOOR;
 import static dev.primacy.core.safeguard.Safeguard.COMPLETENESS_BEFORE_CHOICE;
 import static dev.primacy.core.safeguard.Safeguard.FENCE_BEFORE_CHOICE;
+import static dev.primacy.core.safeguard.Safeguard.HOST_OFF_IS_CONFIRMED;
 import static dev.primacy.core.safeguard.Safeguard.LEASE_KNOWN_TO_PRIMARY;
 import static dev.primacy.core.safeguard.Safeguard.PRIMARY_DATA_INTACT;
 import static dev.primacy.core.safeguard.Safeguard.PROVE_EVERY_EPOCH;
@@ -31,6 +32,7 @@ import dev.primacy.core.wal.Position;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Checks whether there is enough evidence that one of the failover candidates can safely be
@@ -61,16 +63,22 @@ public final class CandidateProof {
   private final List<PrimaryEpoch> primaryEpochs;
   private final Safeguards safeguards;
   private final OperatorEvidence statement;
-  private final boolean leaseAwaited;
+  private final Assumed assumed;
+
+  /** The fences that a check takes for granted, to learn what would be possible with them. */
+  private enum Assumed {
+    NOTHING,
+    LEASES_OVER,
+    LEASES_OVER_AND_HOSTS_OFF
+  }
 
   /** Checks every primary epoch since the last confirmed one. */
   public CandidateProof(ClusterView view, List<FailoverCandidate> candidates) {
-    this(view, candidates, true);
+    this(view, candidates, Assumed.NOTHING);
   }
 
-  private CandidateProof(
-      ClusterView view, List<FailoverCandidate> candidates, boolean leaseAwaited) {
-    this.leaseAwaited = leaseAwaited;
+  private CandidateProof(ClusterView view, List<FailoverCandidate> candidates, Assumed assumed) {
+    this.assumed = assumed;
     this.view = view;
     this.candidates = List.copyOf(candidates);
     this.primaryEpochs = view.state().primaryEpochs();
@@ -147,11 +155,19 @@ public final class CandidateProof {
       return Optional.of(
           new FencingEvidence.AgentConfirmed(primaryEpoch.epoch(), primaryEpoch.primary()));
     }
+    NodeId node = primaryEpoch.primary();
+    Optional<FencingEvidence> hostOff =
+        Optional.of(new FencingEvidence.HostOff(primaryEpoch.epoch(), node));
+    if (isHostOff(node)) {
+      return hostOff;
+    }
     // An agent that may still be paused does not stop its server when the lease expires.
-    return quorum && !view.state().pauses().leavesInDoubt(primaryEpoch) && isLeaseOver(primaryEpoch)
-        ? Optional.of(
-            new FencingEvidence.LeaseExpired(primaryEpoch.epoch(), primaryEpoch.primary(), counts))
-        : statement.fence(primaryEpoch);
+    if (quorum && !view.state().pauses().leavesInDoubt(primaryEpoch) && isLeaseOver(primaryEpoch)) {
+      return Optional.of(
+          new FencingEvidence.LeaseExpired(
+              primaryEpoch.epoch(), node, counts, view.state().isBackedByWatchdog(node)));
+    }
+    return statement.fence(primaryEpoch).or(() -> hostOff.filter(_ -> isHostAssumedOff(node)));
   }
 
   /**
@@ -167,7 +183,11 @@ public final class CandidateProof {
     if (!primaryEpoch.isBoundByLease() && safeguards.isOn(LEASE_KNOWN_TO_PRIMARY)) {
       return false;
     }
-    boolean awaited = leaseAwaited && isBegun() && safeguards.isOn(WAIT_FOR_LEASE_EXPIRY);
+    // If a server has outlived its lease, more waiting is of no use.
+    boolean awaited =
+        (assumed == Assumed.NOTHING || view.isLeaseOver(node))
+            && isBegun()
+            && safeguards.isOn(WAIT_FOR_LEASE_EXPIRY);
     return awaited
         ? view.isLeaseOver(node) && !OperatorEvidence.isSeenAlive(view, node)
         : !view.judgement().reachedByOthers();
@@ -175,7 +195,36 @@ public final class CandidateProof {
 
   /** Whether all fencing evidence is there, except that a lease must still expire. */
   boolean isWaitingForLease(Optional<NodeId> reinstated) {
-    return new CandidateProof(view, candidates, false).fences(reinstated).isPresent();
+    return new CandidateProof(view, candidates, Assumed.LEASES_OVER).fences(reinstated).isPresent();
+  }
+
+  CandidateProof withHostsOff() {
+    return new CandidateProof(view, candidates, Assumed.LEASES_OVER_AND_HOSTS_OFF);
+  }
+
+  /**
+   * Whether the node's fence command has confirmed that its host is off. If the server answers all
+   * the same, the command has switched off another host.
+   */
+  private boolean isHostOff(NodeId node) {
+    boolean confirmed =
+        view.hostFences().isOff(node)
+            || (view.hostFences().hasFailed(node) && safeguards.isOff(HOST_OFF_IS_CONFIRMED));
+    return confirmed && !OperatorEvidence.isSeenAlive(view, node);
+  }
+
+  private boolean isHostAssumedOff(NodeId node) {
+    return view.hostFences().hasCommand(node)
+        && (assumed == Assumed.LEASES_OVER_AND_HOSTS_OFF || !isBegun());
+  }
+
+  /** The most bytes of WAL that the last primary may write between its sample and its fence. */
+  private OptionalLong unseenBytes() {
+    return fence(primaryEpochs.getLast(), Optional.empty())
+            .filter(FencingEvidence.HostOff.class::isInstance)
+            .isPresent()
+        ? view.hostFences().unseenBytes()
+        : view.unseenBytes();
   }
 
   /**
@@ -359,10 +408,11 @@ public final class CandidateProof {
    */
   private Optional<Completeness> floor(PrimaryEpoch primaryEpoch, LoggedDurabilityRule logged) {
     long bound = view.state().policy().lossBoundBytes();
-    if (!primaryEpoch.equals(primaryEpochs.getLast()) || view.unseenBytes().isEmpty()) {
+    OptionalLong estimate = unseenBytes();
+    if (!primaryEpoch.equals(primaryEpochs.getLast()) || estimate.isEmpty()) {
       return Optional.empty();
     }
-    long unseen = view.unseenBytes().getAsLong();
+    long unseen = estimate.getAsLong();
     for (FailoverCandidate r : candidates) {
       long distance = view.lastSampled().map(p -> distance(r, p)).orElse(FAR);
       boolean holds = logged.floor().filter(f -> holdsFloor(r, f)).isPresent();

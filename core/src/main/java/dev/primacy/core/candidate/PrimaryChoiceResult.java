@@ -33,13 +33,27 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
 
   public static PrimaryChoiceResult of(
       ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> all) {
-    List<FailoverCandidate> candidates =
-        all.stream().filter(c -> !UnfollowedPrimary.isPassedOver(view, begun, c.node())).toList();
+    List<FailoverCandidate> candidates = notPassedOver(view, begun, all);
     Optional<PrimaryChoice> reinstated =
         promisedPrimary(view, begun).flatMap(old -> reinstate(view, begun, candidates, old));
     return reinstated.isPresent()
         ? new PrimaryChoiceResult(reinstated, NoActionReason.NOTHING_TO_DO)
-        : promote(view, begun, candidates);
+        : promote(view, begun, candidates, new CandidateProof(view, candidates));
+  }
+
+  /** Returns the choice that fence commands would make possible. It is no evidence yet. */
+  public static Optional<PrimaryChoice> withHostsOff(
+      ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> all) {
+    List<FailoverCandidate> candidates = notPassedOver(view, begun, all);
+    return promote(view, begun, candidates, new CandidateProof(view, candidates).withHostsOff())
+        .choice();
+  }
+
+  private static List<FailoverCandidate> notPassedOver(
+      ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> all) {
+    return all.stream()
+        .filter(c -> !UnfollowedPrimary.isPassedOver(view, begun, c.node()))
+        .toList();
   }
 
   /** Returns the old primary if it runs as before and its agent has promised the new epoch. */
@@ -127,11 +141,13 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
   }
 
   private static PrimaryChoiceResult promote(
-      ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> candidates) {
+      ClusterView view,
+      ChoosingPrimary begun,
+      List<FailoverCandidate> candidates,
+      CandidateProof proof) {
     if (candidates.isEmpty()) {
       return new PrimaryChoiceResult(Optional.empty(), NoActionReason.WAITING_FOR_CANDIDATES);
     }
-    CandidateProof proof = new CandidateProof(view, candidates);
     Optional<List<FencingEvidence>> fences = proof.fences(Optional.empty());
     Optional<List<Completeness>> completeness = proof.completeness();
     if (fences.isEmpty()) {

@@ -72,6 +72,7 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.OrderedTimeline;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -194,6 +195,12 @@ public record ClusterState(
         .max(Comparator.comparing(LeaseTerms::withMargin));
   }
 
+  /** Whether a watchdog backs every lease under which the primary may acknowledge commits. */
+  public boolean isBackedByWatchdog(NodeId primary) {
+    return isLeased(primary)
+        && asyncRules(primary).allMatch(r -> r.lease().flatMap(LeaseTerms::watchdog).isPresent());
+  }
+
   private Stream<LoggedDurabilityRule> asyncRules(NodeId primary) {
     return primaryEpochs.stream()
         .filter(r -> r.primary().equals(primary))
@@ -307,8 +314,8 @@ public record ClusterState(
           draft.choose(c.choice());
       case Confirm c when operation instanceof Promoting && c.epoch().equals(epoch) ->
           draft.confirm(c, atMillis);
-      case ChangeRule(DurabilityRule rule) when hasLivePrimary() && mayAcknowledge(rule) ->
-          draft.changeRule(rule);
+      case ChangeRule c when hasLivePrimary() && mayAcknowledge(c.rule()) ->
+          draft.changeRule(c.rule(), c.watchdog());
       case ActivateRule c when hasLivePrimary() && isPending(c.number()) -> draft.activate(c);
       case GrantSyncStandby(NodeId node)
           when hasLivePrimary() && isStandby(node) && !isObserved(node) ->
@@ -852,6 +859,10 @@ public record ClusterState(
     }
 
     void changeRule(DurabilityRule rule) {
+      changeRule(rule, Optional.empty());
+    }
+
+    void changeRule(DurabilityRule rule, Optional<Duration> watchdog) {
       PrimaryEpoch primaryEpoch = primaryEpochs.getLast();
       for (SyncStandbyGrant a : primaryEpoch.newestRule().rule().syncStandbys()) {
         // A paused node keeps its grant, so that it still streams when its agent lets go of it.
@@ -862,9 +873,8 @@ public record ClusterState(
         }
       }
       List<LoggedDurabilityRule> rules = new ArrayList<>(primaryEpoch.rules());
-      rules.add(
-          new LoggedDurabilityRule(
-              index, rule, PENDING, Optional.empty(), before.policy().leaseFor(rule)));
+      Optional<LeaseTerms> lease = before.policy().leaseFor(rule).map(l -> l.backedBy(watchdog));
+      rules.add(new LoggedDurabilityRule(index, rule, PENDING, Optional.empty(), lease));
       replaceLastPrimaryEpoch(primaryEpoch.withRules(rules));
     }
 

@@ -13,6 +13,7 @@ import dev.primacy.core.operation.PhaseTime;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -103,8 +104,16 @@ public sealed interface ReplicatedCommand {
   /** Records how much WAL only a lost primary had, as reported after its return. */
   record MeasureLoss(long operation, NodeId primary, long bytes) implements ReplicatedCommand {}
 
-  /** Adds a new durability rule as pending. A node that it no longer names loses its grant. */
-  record ChangeRule(DurabilityRule rule) implements ReplicatedCommand {}
+  /**
+   * Adds a new durability rule as pending. A node that it no longer names loses its grant.
+   *
+   * @param watchdog the timeout of the watchdog that backs the rule's lease
+   */
+  record ChangeRule(DurabilityRule rule, Optional<Duration> watchdog) implements ReplicatedCommand {
+    public ChangeRule(DurabilityRule rule) {
+      this(rule, Optional.empty());
+    }
+  }
 
   /**
    * Makes a rule active after it was loaded and its barrier was reached. The log forgets older

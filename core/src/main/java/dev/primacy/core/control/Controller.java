@@ -31,6 +31,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.observation.VerdictWithEvidence;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.PhaseTime;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Order;
@@ -75,6 +76,7 @@ public final class Controller {
   private final Safeguards safeguards;
   private final ReportsToConfirmedLeader proof = new ReportsToConfirmedLeader();
   private final Leases leases;
+  private FenceAttempts fences = new FenceAttempts();
   private final SortedMap<NodeId, Order> sent = new TreeMap<>();
 
   /**
@@ -124,6 +126,9 @@ public final class Controller {
       case ProposalEnded _ -> proposing = false;
       case ManagersCounted(int managers) -> observations.managers(managers);
       case ControllerInput.PoolersChanged(var pause) -> observations.poolers(pause);
+      case ControllerInput.FenceCommandsKnown(var timeouts) -> fences.configure(timeouts);
+      case ControllerInput.SwitchOffEnded(var request, var failure) ->
+          fences.ended(request, failure, now);
       case Tick _ -> {}
     }
   }
@@ -135,6 +140,7 @@ public final class Controller {
   public Controller successor(
       ClusterState committed, SortedMap<NodeId, NodeHighWaterMark> remembered, MonoTime now) {
     Controller next = new Controller(committed, observations.managers(), remembered, safeguards);
+    next.fences = fences; // so that it knows the commands, and cancels those that run
     next.lead(term, now);
     next.proof.continueAfter(proof);
     return next;
@@ -150,7 +156,7 @@ public final class Controller {
 
   /** Returns everything that a decision depends on now. Status and explanations use it, too. */
   public ClusterView view(MonoTime now) {
-    return observations.view(state, leases.ends(state), now);
+    return observations.view(state, leases.ends(state), fences, now);
   }
 
   private void connection(NodeId node, boolean open, boolean duplicate) {
@@ -160,6 +166,9 @@ public final class Controller {
 
   private void moveTo(ClusterState committed, MonoTime now) {
     observations.stateChanged(state, committed, now);
+    if (!state.operation().equals(committed.operation()) || committed.isPaused()) {
+      fences.forget();
+    }
     state = committed;
   }
 
@@ -167,6 +176,7 @@ public final class Controller {
     term = newTerm;
     proposing = false;
     proof.forget();
+    fences.forget();
     leases.lead(newTerm.isPresent() ? Optional.of(now) : Optional.empty());
     sent.clear();
     waiting = Optional.empty();
@@ -178,12 +188,16 @@ public final class Controller {
     ClusterView view = view(now);
     observations.suspect(view.judgement(), now);
     reportVerdict(view, outputs);
+    fences.cancel(outputs);
     if (term.isPresent()) {
       proof
           .next(observations.heard(), Leases.holder(state), Leases.renewal(state))
           .ifPresent(outputs::add);
       askForConnections(view, now, outputs);
       decide(view, term.getAsLong(), outputs);
+      if (!proposing) {
+        fences.startDue(view, outputs);
+      }
       if (!view.isSuperseded()) {
         order(view, term.getAsLong(), outputs);
       }
@@ -263,7 +277,14 @@ public final class Controller {
    * the server still runs.
    */
   private Optional<NodeId> suspect() {
-    return state.primary().or(() -> Leases.awaited(state));
+    return state.primary().or(() -> Leases.awaited(state)).or(this::mayBeSwitchedOff);
+  }
+
+  /** Only a probe shows that a fence command has switched off the wrong host. */
+  private Optional<NodeId> mayBeSwitchedOff() {
+    return state.operation() instanceof Operation.ChoosingPrimary begun && !begun.isPlanned()
+        ? Optional.of(state.primaryEpochs().getLast().primary()).filter(fences::hasCommand)
+        : Optional.empty();
   }
 
   private void decide(ClusterView view, long raftTerm, List<ControllerOutput> outputs) {

@@ -5,6 +5,9 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.view.PoolerPause;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.SortedMap;
 
 /** An event that a cluster's controller must handle. */
 public sealed interface ControllerInput {
@@ -55,4 +58,15 @@ public sealed interface ControllerInput {
 
   /** The poolers of the cluster have come, gone, paused or resumed. */
   record PoolersChanged(PoolerPause pause) implements ControllerInput {}
+
+  /** This manager has a fence command for each of these nodes, with this timeout. */
+  record FenceCommandsKnown(SortedMap<NodeId, Duration> timeouts) implements ControllerInput {}
+
+  /**
+   * A fence command has ended.
+   *
+   * @param failure what went wrong, in words; empty only if the host was confirmed to be off
+   */
+  record SwitchOffEnded(ControllerOutput.SwitchOff request, Optional<String> failure)
+      implements ControllerInput {}
 }

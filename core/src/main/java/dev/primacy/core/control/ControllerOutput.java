@@ -2,9 +2,11 @@ package dev.primacy.core.control;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.VerdictWithEvidence;
 import dev.primacy.core.order.Order;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.NoActionReason;
 
 /** An action that a cluster's controller asks for. */
@@ -37,4 +39,15 @@ public sealed interface ControllerOutput {
 
   /** The verdict on the current primary. Sent when it changes. */
   record Judged(NodeId node, VerdictWithEvidence judgement) implements ControllerOutput {}
+
+  /**
+   * Switch the node's host off with its fence command, if this manager still leads and the primary
+   * of {@code epoch} is still being chosen. Then report {@link ControllerInput.SwitchOffEnded}.
+   *
+   * @param at tells this attempt from others
+   */
+  record SwitchOff(NodeId node, Epoch epoch, MonoTime at) implements ControllerOutput {}
+
+  /** End that fence command, because nothing needs it any more. */
+  record CancelSwitchOff(SwitchOff request) implements ControllerOutput {}
 }

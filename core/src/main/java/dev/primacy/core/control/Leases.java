@@ -32,7 +32,7 @@ import java.util.TreeMap;
  *
  * <p>The clocks need not agree on the time. The margin must cover the difference of their rates,
  * and the time to stop the server. An agent that is dead or frozen stops nothing, so this fence is
- * weaker than a quorum, and counts only if the policy accepts it.
+ * weaker than a quorum, and counts only with a watchdog or if the policy accepts it.
  */
 final class Leases {
 

@@ -237,7 +237,11 @@ final class ManagerObservations {
    * @param leaseEnds when the lease of each earlier primary has certainly expired; empty if this
    *     manager is not the leader
    */
-  ClusterView view(ClusterState state, SortedMap<NodeId, MonoTime> leaseEnds, MonoTime now) {
+  ClusterView view(
+      ClusterState state,
+      SortedMap<NodeId, MonoTime> leaseEnds,
+      FenceAttempts fences,
+      MonoTime now) {
     Optional<PrimaryWalSample> last = sample.filter(s -> s.isOf(state));
     // If this manager started in the middle of an operation, the operation counts from that start.
     operationSince = Optional.of(operationSince.orElse(now));
@@ -256,6 +260,7 @@ final class ManagerObservations {
         last.map(s -> s.unseenBytes(leaseEnds, state.policy().times(), now))
             .orElseGet(OptionalLong::empty),
         leaseEnds,
+        fences.view(last, now),
         acknowledged.furthest(),
         progress,
         marks.list(),

@@ -150,6 +150,14 @@ record PrimaryWalSample(
     return isRecent(times, now) ? OptionalLong.of(0) : OptionalLong.empty();
   }
 
+  /** Returns the most bytes of WAL that it may write from the sample until its host is off. */
+  OptionalLong unseenBytesUntil(MonoTime off) {
+    if (ended) {
+      return OptionalLong.of(0);
+    }
+    return timeKnown ? rate.bytesIn(off.since(at)) : OptionalLong.empty();
+  }
+
   /**
    * The highest rate at which a primary has recently written WAL. It is used to estimate how much
    * the primary may have written unseen.

@@ -10,6 +10,7 @@ import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule.Floor;
 import dev.primacy.core.durability.LoggedDurabilityRule.Stage;
@@ -75,15 +76,23 @@ final class DurabilityRuleUpdater {
   private Decision next() {
     LoggedDurabilityRule newest = primaryEpoch.newestRule();
     DurabilityRule wanted = wanted(newest.rule());
+    Optional<LeaseTerms> lease = view.state().policy().leaseFor(wanted);
+    Optional<Duration> armed =
+        view.report(primaryEpoch.primary()).flatMap(r -> r.facts().watchdog());
+    boolean isOutdated = !lease.map(l -> l.backedBy(armed)).equals(newest.lease());
     boolean differs =
-        !wanted.equals(newest.rule())
-            || !view.state().policy().leaseFor(wanted).equals(newest.lease());
+        !wanted.equals(newest.rule()) || (isOutdated && !lease.equals(newest.lease()));
     // A silent primary may be dead, and a rule that it never loads could prevent its failover.
     if (differs && view.isPrimaryReportCurrent() && mayAddRule(newest)) {
       return new Commit(new ChangeRule(wanted));
     }
     if (newest.stage() == Stage.PENDING) {
       return activate(newest);
+    }
+    // A watchdog is added last, to the only rule. If the agent disarms it meanwhile and never
+    // loads that rule, there is still room for one without a watchdog.
+    if (isOutdated && !differs && view.isPrimaryReportCurrent()) {
+      return new Commit(new ChangeRule(wanted, armed));
     }
     return new Hold(
         newest.rule().syncStandbys().size() < view.state().policy().required()

@@ -115,9 +115,15 @@ public final class Failover {
     List<FailoverCandidate> candidates = FailoverCandidate.of(view, begun);
     PrimaryChoiceResult result = PrimaryChoiceResult.of(view, begun, candidates);
     if (result.choice().isEmpty()) {
-      return new Hold(result.reason());
+      return new Hold(
+          result.reason() == NoActionReason.OLD_PRIMARY_NOT_FENCED
+              ? HostFencing.waitingFor(view)
+              : result.reason());
     }
     PrimaryChoice choice = result.choice().get();
+    if (view.hostFences().isRunning(choice.candidate())) {
+      return new Hold(NoActionReason.WAITING_FOR_FENCE_COMMAND); // its host is about to go off
+    }
     // If the crashed primary is a candidate and still not the choice, waiting would change nothing.
     if (FailoverDelay.restarting(view, begun)
         .filter(lost ->

@@ -401,6 +401,7 @@ public final class NodeGoals {
         rule.rule(),
         primaryEpoch.decision(),
         state.lease(primaryEpoch.primary()).map(LeaseTerms::length),
+        state.lease(primaryEpoch.primary()).flatMap(LeaseTerms::watchdog),
         state.policy().isolationLimitInForce(),
         state.policy().remoteApply(),
         TimelineNumbers.skippedBy(state, primaryEpoch));

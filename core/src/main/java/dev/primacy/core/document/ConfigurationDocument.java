@@ -71,7 +71,10 @@ public final class ConfigurationDocument {
     put(MAX_IN_A_ROW, String.valueOf(policy.budget().failovers()));
     put(ISOLATION_LIMIT, policy.isolationLimit().map(Units::formatTime).orElse("never"));
     put(ON_MANAGERS_LOST, policy.lease().isPresent() ? "stop" : "keep");
-    policy.lease().ifPresent(_ -> put(LEASE_WITHOUT_WATCHDOG, "accepted"));
+    policy
+        .lease()
+        .filter(l -> !l.needsWatchdog())
+        .ifPresent(_ -> put(LEASE_WITHOUT_WATCHDOG, "accepted"));
     put(STANDBYS, String.valueOf(policy.required()));
     put(
         FALLBACK,
@@ -124,7 +127,8 @@ public final class ConfigurationDocument {
         Units.parseSize(text(MAX_DATA_LOSS)).orElseThrow(),
         Policy.Times.forDelay(delay),
         text(ON_MANAGERS_LOST).equals("stop")
-            ? Optional.of(LeaseTerms.forDelay(delay))
+            ? Optional.of(
+                LeaseTerms.forDelay(delay).needingWatchdog(get(LEASE_WITHOUT_WATCHDOG).isEmpty()))
             : Optional.empty(),
         new Policy.Budget(Integer.parseInt(text(MAX_IN_A_ROW)), Policy.Budget.DEFAULT.calm()),
         Units.parseTime(text(ISOLATION_LIMIT)),

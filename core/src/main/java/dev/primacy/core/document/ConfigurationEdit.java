@@ -178,14 +178,6 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
           .filter(_ -> !replacesAll)
           .map(alone -> alone.problem("set it together with " + ON_MANAGERS_LOST + "=stop"));
     }
-    if (document.get(LEASE_WITHOUT_WATCHDOG).isEmpty()) {
-      return Optional.of(
-          problem(
-              ON_MANAGERS_LOST,
-              "'stop' needs "
-                  + LEASE_WITHOUT_WATCHDOG
-                  + "=accepted: if the agent dies or freezes, no watchdog stops the primary"));
-    }
     return document.policy().lossBoundBytes() > 0
         ? Optional.empty()
         : Optional.of(

@@ -1,6 +1,7 @@
 package dev.primacy.core.durability;
 
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * How long a primary may acknowledge commits alone without hearing from the managers.
@@ -8,8 +9,13 @@ import java.time.Duration;
  * @param length the duration by the clock of the primary's agent, counted from before its request
  * @param margin how much longer the manager waits by its own clock, counted from after its answer.
  *     This covers clock drift and the time that the server needs to stop
+ * @param needsWatchdog whether the expired lease is a fence only if a watchdog backs it
+ * @param watchdog the timeout of the watchdog that backs it. Only the lease of a logged durability
+ *     rule has one. The agent loads that rule only while the watchdog is armed, and keeps it armed
+ *     until it has accepted a rule without one
  */
-public record LeaseTerms(Duration length, Duration margin) {
+public record LeaseTerms(
+    Duration length, Duration margin, boolean needsWatchdog, Optional<Duration> watchdog) {
 
   /** How often a lease is renewed while it lasts: four renewals in a row may fail. */
   private static final int RENEWALS = 5;
@@ -26,6 +32,11 @@ public record LeaseTerms(Duration length, Duration margin) {
     }
   }
 
+  /** A lease that counts without a watchdog. */
+  public LeaseTerms(Duration length, Duration margin) {
+    this(length, margin, false, Optional.empty());
+  }
+
   /** A lease that outlasts a stall of {@code delay}, even one that begins just before a renewal. */
   public static LeaseTerms forDelay(Duration delay) {
     long millis = delay.plus(TO_RENEW).toMillis() * RENEWALS / (RENEWALS - 1);
@@ -36,8 +47,27 @@ public record LeaseTerms(Duration length, Duration margin) {
     return Duration.ofNanos(length.toNanos() / RENEWALS);
   }
 
-  /** How long the managers wait after they have granted such a lease. */
+  /**
+   * How long the managers wait after they have granted such a lease.
+   *
+   * <p>A watchdog is fed until the lease ends, and fires one timeout later. But a stalled agent may
+   * feed it once more just before that: it may have stalled between its look at the clock and its
+   * write, and Linux feeds the device when it closes the files of a killed process.
+   */
   public Duration withMargin() {
-    return length.plus(margin);
+    return length.plus(margin).plus(watchdog.orElse(Duration.ZERO).multipliedBy(2));
+  }
+
+  /** Whether the old primary counts as fenced when this lease has expired. */
+  public boolean isFence() {
+    return watchdog.isPresent() || !needsWatchdog;
+  }
+
+  public LeaseTerms needingWatchdog(boolean needs) {
+    return new LeaseTerms(length, margin, needs, watchdog);
+  }
+
+  public LeaseTerms backedBy(Optional<Duration> timeout) {
+    return new LeaseTerms(length, margin, needsWatchdog, timeout);
   }
 }

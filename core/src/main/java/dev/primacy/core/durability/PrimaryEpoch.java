@@ -106,10 +106,15 @@ public record PrimaryEpoch(
     return rules.stream().anyMatch(r -> r.rule().isAsync());
   }
 
-  /** Whether the primary may acknowledge commits alone, and is known to need a lease for that. */
+  /**
+   * Whether the primary may acknowledge commits alone, and is known to need a lease for that whose
+   * end is a fence.
+   */
   public boolean isBoundByLease() {
     return mayBeAsync()
-        && rules.stream().allMatch(r -> !r.rule().isAsync() || r.lease().isPresent());
+        && rules.stream()
+            .allMatch(
+                r -> !r.rule().isAsync() || r.lease().filter(LeaseTerms::isFence).isPresent());
   }
 
   /** The timeline history of the WAL that this primary writes. */

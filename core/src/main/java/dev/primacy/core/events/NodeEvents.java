@@ -254,6 +254,8 @@ public final class NodeEvents {
           Optional.of(warning(node + " cannot go on until a majority of the managers answers"));
       case NO_LEASE ->
           Optional.of(warning(node + " takes no writes until the managers give it a lease"));
+      case NO_WATCHDOG ->
+          Optional.of(info(node + " waits for the managers to record the state of its watchdog"));
       case DIVERGED ->
           Optional.of(warning(node + " cannot follow the primary, because its WAL has diverged"));
       case BELOW_CHOICE ->

@@ -35,16 +35,24 @@ public sealed interface FencingEvidence {
    * The lease of a primary with W = 0 has expired by the manager's clock, so its agent must have
    * stopped the server.
    *
-   * <p>This is weaker than the other kinds, because a dead agent cannot stop the server and no
-   * watchdog is armed. It counts only if the primary is known to have needed a lease.
+   * <p>Without a watchdog, this is weaker than the other kinds, because a dead agent cannot stop
+   * the server. It counts only if the primary is known to have needed a lease.
    *
    * @param counts for those rules that may be in effect and have W of at least 1
+   * @param watchdog whether a watchdog has reset the host if the agent did not stop the server
    */
-  record LeaseExpired(Epoch epoch, NodeId primary, List<Count> counts) implements FencingEvidence {
+  record LeaseExpired(Epoch epoch, NodeId primary, List<Count> counts, boolean watchdog)
+      implements FencingEvidence {
     public LeaseExpired {
       counts = List.copyOf(counts);
     }
   }
+
+  /**
+   * A fence command has confirmed, in this operation, that the old primary's host is off. That
+   * stays valid when the host is switched on again, because its server then starts as a standby.
+   */
+  record HostOff(Epoch epoch, NodeId primary) implements FencingEvidence {}
 
   /** The old primary itself is being reinstated. */
   record SelfChosen(Epoch epoch, NodeId primary) implements FencingEvidence {}

@@ -1,6 +1,7 @@
 package dev.primacy.core.node;
 
 import dev.primacy.core.wal.Timeline;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -29,6 +30,8 @@ import java.util.stream.Stream;
  *     WAL archive; 0 for none
  * @param failoverSlots the logical failover slots that are usable if this server is or becomes
  *     primary, and a standby's usable copies of other tools' physical slots
+ * @param watchdog the timeout of the host's watchdog, while it is armed and the agent means to keep
+ *     it so
  */
 public record LocalFacts(
     OptionalLong systemId,
@@ -42,7 +45,8 @@ public record LocalFacts(
     Optional<Shutdown> shutdown,
     Optional<Timeline> storedTimeline,
     int archivedTimeline,
-    List<String> failoverSlots) {
+    List<String> failoverSlots,
+    Optional<Duration> watchdog) {
 
   /**
    * A shutdown of the server, also one begun by hand. The agent ends one that makes no progress.
@@ -78,7 +82,8 @@ public record LocalFacts(
         Optional.empty(),
         Optional.empty(),
         0,
-        List.of());
+        List.of(),
+        Optional.empty());
   }
 
   public LocalFacts with(ObservedServer found) {
@@ -102,7 +107,8 @@ public record LocalFacts(
         shutdown,
         Optional.of(newest),
         archivedTimeline,
-        failoverSlots);
+        failoverSlots,
+        watchdog);
   }
 
   public LocalFacts plusFailoverSlots(List<String> more) {
@@ -122,7 +128,8 @@ public record LocalFacts(
         shutdown,
         storedTimeline,
         archivedTimeline,
-        usable);
+        usable,
+        watchdog);
   }
 
   public LocalFacts withArchivedTimeline(int number) {
@@ -138,7 +145,25 @@ public record LocalFacts(
         shutdown,
         storedTimeline,
         number,
-        failoverSlots);
+        failoverSlots,
+        watchdog);
+  }
+
+  public LocalFacts withWatchdog(Optional<Duration> timeout) {
+    return new LocalFacts(
+        systemId,
+        token,
+        incarnation,
+        fsync,
+        server,
+        trouble,
+        limits,
+        rewindPending,
+        shutdown,
+        storedTimeline,
+        archivedTimeline,
+        failoverSlots,
+        timeout);
   }
 
   public LocalFacts withTrouble(String words) {
@@ -171,7 +196,8 @@ public record LocalFacts(
         shutdown,
         storedTimeline,
         archivedTimeline,
-        failoverSlots);
+        failoverSlots,
+        watchdog);
   }
 
   public boolean isStopping() {

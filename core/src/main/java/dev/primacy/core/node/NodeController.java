@@ -346,7 +346,7 @@ public final class NodeController {
             .isPresent();
   }
 
-  private static boolean hasLoadedSyncRule(Goal.BePrimary goal, Primary primary) {
+  static boolean hasLoadedSyncRule(Goal.BePrimary goal, Primary primary) {
     return !goal.rule().isAsync() && primary.hasLoaded(goal.number());
   }
 

@@ -29,6 +29,7 @@ public sealed interface NodeControllerResult {
     REPLAYING,
     LEADER_UNPROVEN,
     NO_LEASE,
+    NO_WATCHDOG,
     DIVERGED,
     BELOW_CHOICE,
     MARKER_UNACKNOWLEDGED,

@@ -100,6 +100,9 @@ final class PrimarySteps {
       if (lacksLease(goal, context)) {
         return new Rest(Why.NO_LEASE);
       }
+      if (lacksWatchdog(goal, context)) {
+        return new Rest(Why.NO_WATCHDOG);
+      }
       return new Do(new LoadRule(goal.number(), goal.rule()));
     }
     if (!marked && !context.markerBegun()) {
@@ -141,6 +144,16 @@ final class PrimarySteps {
         && goal.rule().isAsync()
         && !context.leased()
         && context.safeguards().isOn(ASYNC_RULE_NEEDS_LEASE);
+  }
+
+  /**
+   * Once the rule is loaded, the managers forget the older ones and rely on its watchdog. If none
+   * is armed, they see that in the report and send a rule without one.
+   */
+  private static boolean lacksWatchdog(Goal.BePrimary goal, StepContext context) {
+    return goal.rule().isAsync()
+        && goal.watchdog().isPresent()
+        && !goal.watchdog().equals(context.facts().watchdog());
   }
 
   private static NodeControllerResult promote(

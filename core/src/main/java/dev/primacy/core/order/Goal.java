@@ -70,6 +70,7 @@ public sealed interface Goal {
    * @param decision the log index of the choice, for the epoch marker
    * @param lease the length of the {@link Lease} that the primary needs while no synchronous
    *     standby is required; empty if it needs none
+   * @param watchdog the timeout of the watchdog on which the managers rely for that lease
    * @param isolationLimit how long the primary serves reads while it hears neither a manager nor
    *     enough standbys to acknowledge a commit; empty: without limit
    * @param remoteApply whether commits also wait until the standbys have replayed them
@@ -84,6 +85,7 @@ public sealed interface Goal {
       DurabilityRule rule,
       long decision,
       Optional<Duration> lease,
+      Optional<Duration> watchdog,
       Optional<Duration> isolationLimit,
       boolean remoteApply,
       List<OrderedTimeline> skipped)
@@ -111,6 +113,7 @@ public sealed interface Goal {
           rule,
           decision,
           leased ? Optional.of(LeaseTerms.DEFAULT.length()) : Optional.empty(),
+          Optional.empty(),
           Optional.empty(),
           false,
           List.of());

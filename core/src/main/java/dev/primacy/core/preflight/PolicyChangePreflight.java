@@ -3,6 +3,7 @@ package dev.primacy.core.preflight;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
@@ -118,6 +119,11 @@ public final class PolicyChangePreflight {
             notes.add(
                 "a primary whose commits wait for no standby stops after %s without the managers"
                     .formatted(Units.formatTime(lease.length()))));
+    if (next.lease().filter(LeaseTerms::needsWatchdog).isPresent()
+        && !next.lease().equals(now.lease())) {
+      notes.add(
+          "the lease is a fence only on hosts with agent.watchdog; to see which have one: primacy check");
+    }
     if (view.state().isPaused() && !next.equals(now)) {
       notes.add("the cluster is paused, so commits stay as they are until: primacy resume");
     }

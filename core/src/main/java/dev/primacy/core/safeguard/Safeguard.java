@@ -119,6 +119,9 @@ public enum Safeguard {
   /** A leader grants a lease only if it has proven its leadership since the agent asked. */
   LEASE_NEEDS_PROVEN_LEADER,
 
+  /** A host counts as off only if its fence command has confirmed that. A failure never counts. */
+  HOST_OFF_IS_CONFIRMED,
+
   // The agent's decisions.
 
   /** The agent refuses every order older than the newest one that it has accepted. */

@@ -63,6 +63,7 @@ public record ClusterView(
     Optional<Position> lastSampled,
     OptionalLong unseenBytes,
     SortedMap<NodeId, MonoTime> leaseEnds,
+    HostFences hostFences,
     SortedMap<SyncStandbyGrant, Position> acknowledged,
     SortedMap<NodeId, StreamProgress> progressByNode,
     List<PhaseTime> phaseTimes,

@@ -19,6 +19,7 @@ import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -156,6 +157,9 @@ final class Commands {
 
   private static void rules(ClusterState state, List<ReplicatedCommand> commands) {
     commands.add(new ReplicatedCommand.ChangeRule(DurabilityRule.NONE_REQUIRED));
+    commands.add(
+        new ReplicatedCommand.ChangeRule(
+            DurabilityRule.NONE_REQUIRED, Optional.of(Duration.ofSeconds(5))));
     commands.add(new ReplicatedCommand.ChangeRule(DurabilityRule.any(1, List.of())));
     List<SyncStandbyGrant> current =
         state.nodes().byId().values().stream().flatMap(n -> n.grant().stream()).toList();

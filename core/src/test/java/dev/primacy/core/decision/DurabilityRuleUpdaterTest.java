@@ -381,7 +381,7 @@ final class DurabilityRuleUpdaterTest {
 
   private static DurabilityRule rule(ClusterBuilder cluster) {
     return DurabilityRuleUpdater.decide(cluster.view())
-            instanceof Decision.Commit(ChangeRule(DurabilityRule changed))
+            instanceof Decision.Commit(ChangeRule(DurabilityRule changed, _))
         ? changed
         : cluster.state().primaryEpoch().orElseThrow().newestRule().rule();
   }
@@ -437,7 +437,7 @@ final class DurabilityRuleUpdaterTest {
   private static String said(ClusterBuilder cluster) {
     return switch (DurabilityRuleUpdater.decide(cluster.view())) {
       case Hold(NoActionReason reason) -> reason.name();
-      case Commit(ChangeRule(var rule)) -> "rule " + rule;
+      case Commit(ChangeRule(var rule, _)) -> "rule " + rule;
       case Commit(ActivateRule(long number, var floor)) -> {
         LoggedDurabilityRule newest = cluster.state().primaryEpochs().getLast().newestRule();
         assertThat(number).isEqualTo(newest.number());

@@ -151,7 +151,7 @@ final class RemovedWalTest {
 
   private static DurabilityRule rule(ClusterBuilder cluster) {
     return DurabilityRuleUpdater.decide(cluster.view())
-            instanceof Decision.Commit(ChangeRule(DurabilityRule changed))
+            instanceof Decision.Commit(ChangeRule(DurabilityRule changed, _))
         ? changed
         : cluster.state().primaryEpoch().orElseThrow().newestRule().rule();
   }

@@ -55,7 +55,7 @@ final class ConfigurationEditTest {
           ident=map root                     | is too short
           initdb.auth=trust                  | there is no such key
           initdb.locale=de_DE.UTF-8          | the database exists already; keep C.UTF-8
-          failover.on_managers_lost=stop     | needs failover.lease_without_watchdog=accepted
+          failover.on_managers_lost=stop     | needs failover.max_data_loss above 0
           """)
   void aMistakeGetsOneMessage(String assignments, String message) {
     assertThat(problems(assignments)).singleElement().asString().contains(message);

@@ -2,6 +2,7 @@ package dev.primacy.core.given;
 
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -18,6 +19,7 @@ public final class FactsBuilder {
   private OptionalLong token = OptionalLong.of(0);
   private long incarnation = 1;
   private List<String> failoverSlots = List.of();
+  private Optional<Duration> watchdog = Optional.empty();
   private boolean fsync = true;
   private ObservedServer server = StandbyBuilder.aStandby().build();
   private Optional<String> trouble = Optional.empty();
@@ -89,9 +91,16 @@ public final class FactsBuilder {
     return this;
   }
 
+  /** The host's watchdog is armed with this timeout. */
+  public FactsBuilder watchdog(Optional<Duration> timeout) {
+    watchdog = timeout;
+    return this;
+  }
+
   public LocalFacts build() {
     LocalFacts facts =
         new LocalFacts(systemId, token, incarnation, fsync, server, trouble)
+            .withWatchdog(watchdog)
             .withLimits(limits)
             .withFailoverSlots(failoverSlots);
     return shutdown.map(facts::with).orElse(facts);

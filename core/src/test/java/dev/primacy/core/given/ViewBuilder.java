@@ -13,6 +13,7 @@ import dev.primacy.core.observation.VerdictWithEvidence;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.HostFences;
 import dev.primacy.core.view.PoolerPause;
 import dev.primacy.core.view.UnacknowledgedWal;
 import dev.primacy.core.wal.Lsn;
@@ -165,6 +166,7 @@ public final class ViewBuilder {
         lastSampled,
         unseenBytes,
         leaseEnds,
+        HostFences.NONE,
         acknowledged,
         progress,
         List.of(),

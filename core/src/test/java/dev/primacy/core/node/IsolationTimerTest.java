@@ -45,6 +45,7 @@ final class IsolationTimerTest {
         rule.rule(),
         some.decision(),
         Optional.empty(),
+        Optional.empty(),
         limit,
         false,
         List.of());

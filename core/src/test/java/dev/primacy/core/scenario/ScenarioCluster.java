@@ -231,6 +231,8 @@ final class ScenarioCluster {
       case ControllerOutput.Ask(var standby, var node) ->
           mail.add(() -> tell(manager, new ControllerInput.Asked(node, standby, answer(node))));
       case ControllerOutput.Waiting(var reason) -> diary.add(manager + " waits: " + reason);
+      case ControllerOutput.SwitchOff _, ControllerOutput.CancelSwitchOff _ ->
+          throw new AssertionError("no story has a fence command");
       case ControllerOutput.Judged(var node, var judgement) -> {
         if (manager.equals(leader)) {
           diary.add("%s judges %s %s".formatted(manager, node, judgement.verdict()));
@@ -296,7 +298,7 @@ final class ScenarioCluster {
       case ReplicatedCommand.Choose(var epoch, var choice) ->
           "Choose " + epoch + ": " + say(choice);
       case ReplicatedCommand.Confirm(var epoch, _, _) -> "Confirm " + epoch;
-      case ReplicatedCommand.ChangeRule(var rule) -> "ChangeRule " + rule;
+      case ReplicatedCommand.ChangeRule(var rule, _) -> "ChangeRule " + rule;
       case ReplicatedCommand.ActivateRule _ ->
           "ActivateRule " + after.primaryEpochs().getLast().newestRule().rule();
       case ReplicatedCommand.GrantSyncStandby(var node) ->

@@ -2,7 +2,10 @@ package dev.primacy.manager.config;
 
 import dev.primacy.consensus.ElectionTimeout;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.fencing.FenceCommand;
 import dev.primacy.tls.TlsFiles;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,14 +28,21 @@ public record ManagerSettings(
     List<Peer> peers,
     Optional<TlsFiles> tls,
     Duration electionTimeout,
-    String zone) {
+    String zone,
+    List<Fence> fences) {
 
   public static final Duration DEFAULT_ELECTION_TIMEOUT = ElectionTimeout.DEFAULT.value();
 
   /** Settings with the default limits of Raft. */
   public ManagerSettings(ManagerId id, Path dataDir, List<Peer> peers, Optional<TlsFiles> tls) {
-    this(id, dataDir, peers, tls, DEFAULT_ELECTION_TIMEOUT, "");
+    this(id, dataDir, peers, tls, DEFAULT_ELECTION_TIMEOUT, "", List.of());
   }
+
+  /**
+   * The command that switches off the host of one node. Only this file can name one, because it
+   * runs on the manager's host.
+   */
+  public record Fence(ClusterId cluster, NodeId node, FenceCommand command) {}
 
   /**
    * One manager of the group. It listens on these addresses, and all others connect to them.
@@ -45,6 +55,7 @@ public record ManagerSettings(
 
   public ManagerSettings {
     peers = List.copyOf(peers);
+    fences = List.copyOf(fences);
     if (peers.stream().noneMatch(peer -> peer.id().equals(id))) {
       throw new IllegalArgumentException("manager " + id + " is not listed in manager.peers");
     }
@@ -53,7 +64,7 @@ public record ManagerSettings(
   /** Returns these settings with this zone, unless they have one. */
   public ManagerSettings withDefaultZone(String other) {
     return zone.isEmpty()
-        ? new ManagerSettings(id, dataDir, peers, tls, electionTimeout, other)
+        ? new ManagerSettings(id, dataDir, peers, tls, electionTimeout, other, fences)
         : this;
   }
 

@@ -14,6 +14,7 @@ import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -80,6 +81,11 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   /** Carries out the actions that the controllers ask for, outside the control thread. */
   public interface Effects {
     void run(ClusterId cluster, ControllerOutput output);
+
+    /** Returns the nodes whose hosts can be switched off, with the timeout of each command. */
+    default SortedMap<NodeId, Duration> fenceCommands(ClusterId cluster) {
+      return Collections.emptySortedMap();
+    }
   }
 
   private final IntSupplier managers;
@@ -279,6 +285,10 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
         new TreeMap<>(remembered.getOrDefault(cluster, Collections.emptySortedMap()));
     nodes.values().removeIf(mark -> wasDeleted(states, cluster, mark.accepted()));
     controllers.put(cluster, new SupervisedController(state, counted, nodes));
+    SortedMap<NodeId, Duration> fences = effects.fenceCommands(cluster);
+    if (!fences.isEmpty()) {
+      take(cluster, new ControllerInput.FenceCommandsKnown(fences));
+    }
     term.ifPresent(t -> take(cluster, new ControllerInput.LeadershipGained(t)));
     touched.add(cluster);
   }

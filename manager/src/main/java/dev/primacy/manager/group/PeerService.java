@@ -10,6 +10,8 @@ import dev.primacy.api.v1.PingRequest;
 import dev.primacy.api.v1.PingResponse;
 import dev.primacy.api.v1.ShareProbesRequest;
 import dev.primacy.api.v1.ShareProbesResponse;
+import dev.primacy.api.v1.TestFencesRequest;
+import dev.primacy.api.v1.TestFencesResponse;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.control.ControllerInput;
@@ -30,6 +32,7 @@ import dev.primacy.wire.ApiEnums;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Serves the calls of the other managers. */
@@ -44,6 +47,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
   private final AgentStreams.Inbox inbox;
   private final RequestRouter router;
   private final Runnable leaveGroup;
+  private final Function<TestFencesRequest, TestFencesResponse> fenceTests;
 
   public PeerService(
       ManagerSettings settings,
@@ -51,7 +55,8 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
       Supplier<LogStatus> status,
       AgentStreams.Inbox inbox,
       RequestRouter router,
-      Runnable leaveGroup) {
+      Runnable leaveGroup,
+      Function<TestFencesRequest, TestFencesResponse> fenceTests) {
     this.self = settings.id();
     this.zone = settings.zone();
     this.tls = settings.tls();
@@ -61,6 +66,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
     this.inbox = inbox;
     this.router = router;
     this.leaveGroup = leaveGroup;
+    this.fenceTests = fenceTests;
   }
 
   @Override
@@ -90,6 +96,11 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
   @Override
   public void forward(ForwardRequest request, StreamObserver<ForwardResponse> answer) {
     RequestRouter.answer(answer, () -> router.forwarded(request));
+  }
+
+  @Override
+  public void testFences(TestFencesRequest request, StreamObserver<TestFencesResponse> answer) {
+    RequestRouter.answer(answer, () -> fenceTests.apply(request));
   }
 
   @Override

@@ -99,7 +99,8 @@ public final class OperationCounts {
       case FencingEvidence.AgentConfirmed _ -> "agent_confirmed";
       case FencingEvidence.SelfChosen _ -> "self_chosen";
       case FencingEvidence.OperatorOverride _ -> "operator_override";
-      case FencingEvidence.LeaseExpired _ -> "lease_expired";
+      case FencingEvidence.LeaseExpired lease -> lease.watchdog() ? "watchdog" : "lease_expired";
+      case FencingEvidence.HostOff _ -> "host_off";
       case FencingEvidence.Earlier _ -> "earlier";
     };
   }

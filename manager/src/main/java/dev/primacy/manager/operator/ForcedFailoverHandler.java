@@ -113,7 +113,7 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
         FailoverResponse.newBuilder()
             .setOperation(operation)
             .setLossBoundBytes(view.state().policy().lossBoundBytes())
-            .setUnseenBytes(view.unseenBytes().orElse(0))
+            .setUnseenBytes(view.unseenBytes().orElse(view.hostFences().unseenBytes().orElse(0)))
             .setFrom(plan.from().name())
             .setTo(plan.to().name())
             .addAllFindings(plan.findings().stream().map(ForcedFailoverHandler::finding).toList())

@@ -23,6 +23,8 @@ import dev.primacy.manager.agents.PoolerStreams;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.fences.FenceFindings;
+import dev.primacy.manager.fences.FenceTests;
 import dev.primacy.manager.group.ManagerStatusMapper;
 import dev.primacy.manager.operator.PreflightWarnings.Inspected;
 import dev.primacy.manager.peers.PeerManagers;
@@ -49,7 +51,8 @@ public record StatusQueries(
     ReplicatedClusters clusters,
     PeerManagers peers,
     AgentStreams agents,
-    PoolerStreams poolers) {
+    PoolerStreams poolers,
+    FenceTests fenceTests) {
 
   StatusResponse status(StatusRequest request) {
     if (request.getManagersOnly()) {
@@ -112,12 +115,13 @@ public record StatusQueries(
               .map(each -> clusters.snapshot(each.getName()).view())
               .map(view -> CompletableFuture.supplyAsync(() -> warnings(view), threads))
               .toList();
+      var tests = fenceTests.onAllManagers(cluster);
       for (int i = 0; i < found.size(); i++) {
         ClusterStatus.Builder each = response.getClustersBuilder(i);
+        ClusterView view = clusters.snapshot(each.getName()).view();
         each.addAllWarnings(found.get(i).join())
-            .addAllZoneLosses(
-                ZoneLosses.of(
-                    clusters.snapshot(each.getName()).view(), response.getManagersList()));
+            .addAllZoneLosses(ZoneLosses.of(view, response.getManagersList()))
+            .addAllFences(FenceFindings.ofTests(view, agents.details(view.state().id()), tests));
       }
     }
     return response.build();
@@ -146,6 +150,7 @@ public record StatusQueries(
             .setFailoverBudget(ClusterStatusMapper.failoverBudget(view));
     snapshot.waiting().map(ApiEnums.NO_ACTION_REASON::write).ifPresent(response::setWaiting);
     view.judgement().evidence().stream().map(OperationMapper::write).forEach(response::addEvidence);
+    response.addAllFences(FenceFindings.ofState(view, agents.details(view.state().id())));
     NoFailoverExplanation.of(view).ifPresent(response::setBestLeft);
     view.state().nodes().ids().stream()
         .flatMap(id -> nodeProblem(view, id).stream())

@@ -34,6 +34,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
 /** Connects this manager to the other managers, and makes its calls to them. */
@@ -278,6 +280,33 @@ public final class PeerManagers implements AutoCloseable {
       } catch (StatusRuntimeException e) {
         answers.put(manager, Optional.empty());
       }
+    }
+    return answers;
+  }
+
+  /**
+   * Like {@link #askEach}, but asks all at once, and only those that are connected. Returns the
+   * answers that came in time.
+   */
+  public <Q, A> SortedMap<ManagerId, A> askAll(MethodDescriptor<Q, A> method, Q request) {
+    CallOptions options =
+        CallOptions.DEFAULT.withDeadlineAfter(SILENCE_MILLIS, TimeUnit.MILLISECONDS);
+    SortedMap<ManagerId, A> answers = new ConcurrentSkipListMap<>();
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      connected()
+          .forEach((manager, open) -> {
+            if (open) {
+              threads.execute(() -> {
+                try {
+                  answers.put(
+                      manager,
+                      ClientCalls.blockingUnaryCall(channelOf(manager), method, options, request));
+                } catch (StatusRuntimeException e) {
+                  // The status names the managers that do not answer.
+                }
+              });
+            }
+          });
     }
     return answers;
   }

@@ -17,6 +17,7 @@ import dev.primacy.core.observation.VerdictWithEvidence;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.HostFences;
 import dev.primacy.core.view.PoolerPause;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import java.util.List;
@@ -153,6 +154,7 @@ final class LeadershipMoverTest {
             Optional.empty(),
             OptionalLong.empty(),
             new TreeMap<>(),
+            HostFences.NONE,
             new TreeMap<>(),
             new TreeMap<>(),
             List.of(),

@@ -12,6 +12,7 @@ import dev.primacy.api.v1.RestartServerRequest;
 import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.api.v1.TestFencesResponse;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.Member;
 import dev.primacy.core.id.Address;
@@ -206,7 +207,15 @@ final class RequestRouterTest {
                 audit::add)
             .addService(
                 router.service(new ServiceDescriptor(OperatorServiceGrpc.SERVICE_NAME, method)))
-            .addService(new PeerService(settings, joined, group, (_, _) -> {}, router, () -> {}))
+            .addService(
+                new PeerService(
+                    settings,
+                    joined,
+                    group,
+                    (_, _) -> {},
+                    router,
+                    () -> {},
+                    _ -> TestFencesResponse.getDefaultInstance()))
             .build()
             .start();
     cleanUps.add(peers::close);

@@ -17,7 +17,7 @@ import java.util.OptionalInt;
 
 /**
  * Calls the few system functions that the JDK does not offer: signals, process descriptors, the
- * sync of a whole file system, and datagrams to a Unix socket.
+ * sync of a whole file system, datagrams to a Unix socket, and requests to a device.
  */
 @SuppressWarnings("restricted") // only this class needs --enable-native-access
 public final class Libc {
@@ -72,6 +72,19 @@ public final class Libc {
   private static final int SOCK_DGRAM_CLOEXEC = 2 | 0x80000;
   private static final int MSG_DONTWAIT = 0x40;
 
+  private static final int WRITE_ONLY_CLOEXEC = 1 | 0x80000;
+
+  /** Linked at first use, because most processes open no device. */
+  private static final class Device {
+    static final MethodHandle WRITE =
+        handle("write", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG));
+    static final MethodHandle IOCTL =
+        handle(
+            "ioctl",
+            FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS),
+            Linker.Option.firstVariadicArg(2));
+  }
+
   private Libc() {}
 
   /** Sends a signal. Returns false if the process does not exist or belongs to another user. */
@@ -118,6 +131,36 @@ public final class Libc {
       poll.set(JAVA_INT, 0, descriptor);
       poll.set(JAVA_SHORT, 4, POLLIN);
       return (int) call(POLL, poll, 1L, timeoutMillis) > 0;
+    }
+  }
+
+  /** Opens a device for writing; empty on failure. */
+  public static OptionalInt openDevice(Path device) {
+    try (Arena arena = Arena.ofConfined()) {
+      int descriptor = (int) call(OPEN, arena.allocateFrom(device.toString()), WRITE_ONLY_CLOEXEC);
+      return descriptor < 0 ? OptionalInt.empty() : OptionalInt.of(descriptor);
+    }
+  }
+
+  /** Writes one byte. Returns false on failure. */
+  public static boolean write(int descriptor, byte value) {
+    try (Arena arena = Arena.ofConfined()) {
+      return (long) call(Device.WRITE, descriptor, arena.allocateFrom(JAVA_BYTE, value), 1L) == 1;
+    }
+  }
+
+  /**
+   * Sends a request whose argument begins with a number. Returns that number as the driver has left
+   * it; empty on failure.
+   */
+  public static OptionalInt ioctl(int descriptor, long request, int number) {
+    try (Arena arena = Arena.ofConfined()) {
+      long size = (request >> 16) & 0x3fff; // a request contains the size of its argument
+      MemorySegment argument = arena.allocate(size, Integer.BYTES);
+      argument.set(JAVA_INT, 0, number);
+      return (int) call(Device.IOCTL, descriptor, request, argument) == 0
+          ? OptionalInt.of(argument.get(JAVA_INT, 0))
+          : OptionalInt.empty();
     }
   }
 

@@ -159,6 +159,10 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
     return new RealCluster(nodes, true, true, StorageSetup.NONE);
   }
 
+  static RealCluster leasedOnHosts(int nodes, StorageSetup setup) {
+    return new RealCluster(nodes, true, true, setup);
+  }
+
   @Override
   public void beforeAll(ExtensionContext context) throws IOException {
     if (testbed.isPresent()) {

@@ -63,6 +63,7 @@ public final class Invariants {
         new AdmissionsAreFresh(),
         new LossIsAsAccepted(),
         new LeasesEndInTime(),
+        new FencedHostsStaySilent(),
         new NothingAcknowledgedIsLost(),
         new NothingNewIsAcknowledgedByTheOld(),
         new OldPrimariesFallSilent(),
@@ -684,6 +685,37 @@ public final class Invariants {
             }
           }
         }
+      }
+    }
+  }
+
+  /** I9: a primary whose host counts as switched off acknowledges no more commits. */
+  static final class FencedHostsStaySilent implements Invariant {
+
+    private final List<PrimaryEpoch> fenced = new ArrayList<>();
+
+    @Override
+    public void appended(
+        World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
+      if (command instanceof ReplicatedCommand.Choose choose) {
+        before.primaryEpochs().stream()
+            .filter(r ->
+                choose
+                    .choice()
+                    .fences()
+                    .contains(new FencingEvidence.HostOff(r.epoch(), r.primary())))
+            .forEach(fenced::add);
+      }
+    }
+
+    @Override
+    public void acknowledged(
+        World world, SimulatedHost host, SimulatedWalRecord record, long number, boolean promised) {
+      if (fenced.stream()
+          .anyMatch(r -> r.primary().equals(host.id()) && r.timeline().equals(record.timeline()))) {
+        throw new InvariantViolation(
+            getClass(),
+            "%s acknowledges commit %d, though its host counts as off".formatted(host, number));
       }
     }
   }

@@ -276,9 +276,9 @@ final class SimulatedAgentProcess {
   }
 
   /**
-   * The simulated agent's lease timer, which runs beside the agent's control thread. It saves
-   * the lease for the next process. When the lease expires, it stops the server, even if the
-   * control thread is blocked.
+   * The simulated agent's lease timer, which runs beside the agent's control thread. It saves the
+   * lease for the next process. When the lease expires, it stops the server, even if the control
+   * thread is blocked.
    */
   static final class LeaseTimer {
 

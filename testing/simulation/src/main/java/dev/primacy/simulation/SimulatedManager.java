@@ -82,6 +82,7 @@ final class SimulatedManager {
 
   void start() {
     worksSince = world.clock().micros();
+    world.fenceCommands().tell(this::take);
     tick(incarnation);
   }
 
@@ -288,6 +289,11 @@ final class SimulatedManager {
       case ControllerOutput.ProbeNow(NodeId node) -> probe(node);
       case ControllerOutput.Ask(NodeId standby, NodeId node) ->
           world.network().send(name(), standby.name(), () -> world.agent(standby).ask(this, node));
+      case ControllerOutput.SwitchOff request -> {
+        long of = incarnation;
+        world.fenceCommands().run(request, result -> whenRunning(of, () -> take(result)));
+      }
+      case ControllerOutput.CancelSwitchOff _ -> {}
       case ControllerOutput.Waiting(var reason) -> {
         waiting = reason;
         world.trace().say(() -> "%s waits: %s".formatted(id, reason));

@@ -37,6 +37,7 @@ final class World implements GlobalObserver {
 
   private static final int PAST_ORDERS = 40;
 
+  private final SimulatedFenceCommands fenceCommands = new SimulatedFenceCommands(this);
   private final Scenario scenario;
   private final EventScheduler clock = new EventScheduler();
   private final SeededRandom random;
@@ -117,6 +118,10 @@ final class World implements GlobalObserver {
   Controller newController(int applied, SortedMap<NodeId, NodeHighWaterMark> remembered) {
     Safeguards safeguards = scenario.safeguards();
     return new Controller(raft.stateAt(applied), scenario.managers(), remembered, safeguards);
+  }
+
+  SimulatedFenceCommands fenceCommands() {
+    return fenceCommands;
   }
 
   /** Lets a new group of managers take the cluster over. */

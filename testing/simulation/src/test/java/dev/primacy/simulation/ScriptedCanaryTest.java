@@ -8,7 +8,9 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.simulation.scenario.ScenarioDraft;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -21,6 +23,7 @@ public final class ScriptedCanaryTest {
   public static final List<Safeguard> SAFEGUARDS =
       List.of(
           Safeguard.REBUILD_VOIDS_GRANTS,
+          Safeguard.HOST_OFF_IS_CONFIRMED,
           Safeguard.ADOPTION_BEGINS_IN_DOUBT,
           Safeguard.DISCARD_VOIDS_DATA);
 
@@ -167,5 +170,43 @@ public final class ScriptedCanaryTest {
     stage.pass(1000);
     stage.agent(primary).start();
     stage.pass(1000);
+  }
+
+  @Test
+  void aFenceCommandThatFailsIsNoFence() {
+    Stage holds = cutOffWithAFenceCommandThatFails(Safeguards.ALL);
+    assertThat(holds.state().operation()).isInstanceOf(Operation.ChoosingPrimary.class);
+    holds.world().fenceCommands().alwaysFail(false);
+    holds.until("a standby is chosen", () -> holds.state().primary().isPresent());
+
+    assertThatThrownBy(() ->
+            cutOffWithAFenceCommandThatFails(Safeguards.allBut(Safeguard.HOST_OFF_IS_CONFIRMED)))
+        .isInstanceOf(InvariantViolation.class)
+        .hasMessageContaining("its host counts as off");
+  }
+
+  private static Stage cutOffWithAFenceCommandThatFails(Safeguards safeguards) {
+    Stage stage =
+        new Stage(
+            ScenarioDraft.tight(1)
+                .nodes(2)
+                .required(0)
+                .withoutLease()
+                .withFenceCommands()
+                .safeguards(safeguards)
+                .build(),
+            200);
+    stage.world().fenceCommands().alwaysFail(true);
+    stage.pass(1000); // the managers learn how fast it writes
+    String primary = stage.primary().name();
+    Stream.concat(
+            stage.world().managers().stream().map(SimulatedManager::name),
+            stage.standbys().stream().map(NodeId::name))
+        .forEach(other -> {
+          stage.world().network().cut(primary, other);
+          stage.world().network().cut(other, primary);
+        });
+    stage.pass(3000);
+    return stage;
   }
 }

@@ -18,6 +18,7 @@ import java.util.List;
  * @param faults possible faults; one that is listed more often is more likely
  * @param destructions how often data or an agent's memory may be lost
  * @param lostHosts how many hosts may be lost for good
+ * @param fenceCommands whether the managers can switch hosts off
  */
 public record Scenario(
     long seed,
@@ -46,7 +47,8 @@ public record Scenario(
     int lostHosts,
     long setUp,
     long safety,
-    long liveness) {
+    long liveness,
+    boolean fenceCommands) {
 
   /** Short, like all times in the simulator. */
   public static final Duration DATA_PATIENCE = Duration.ofMillis(300);

@@ -81,6 +81,7 @@ public final class ScenarioDraft {
   private long setUp;
   private long safety;
   private long liveness;
+  private boolean fenceCommands;
   private Optional<Duration> isolationLimit;
 
   private ScenarioDraft(long seed) {
@@ -127,6 +128,11 @@ public final class ScenarioDraft {
   /** Creates a scenario with a few kinds of faults, and enough time to recover afterwards. */
   static ScenarioDraft wide(long seed) {
     ScenarioDraft draft = new ScenarioDraft(seed);
+    SeededRandom fences = new SeededRandom(seed ^ 0x3C6EF372FE94F82BL);
+    draft.fenceCommands = fences.chance(0.4);
+    if (draft.fenceCommands && fences.chance(0.5)) {
+      draft.withFenceCommands();
+    }
     // A slow standby could never catch up with a primary that keeps only a few records.
     return draft.walKept == Long.MAX_VALUE
             && new SeededRandom(seed ^ 0x510E527FADE682D1L).chance(0.15)
@@ -285,6 +291,12 @@ public final class ScenarioDraft {
     return this;
   }
 
+  public ScenarioDraft withFenceCommands() {
+    fenceCommands = true;
+    lossBound = 1 << 30; // all that a primary writes while such a command runs
+    return this;
+  }
+
   public ScenarioDraft withoutLease() {
     lease = Optional.empty();
     return this;
@@ -390,7 +402,8 @@ public final class ScenarioDraft {
         mayLose(),
         setUp,
         safety,
-        liveness);
+        liveness,
+        fenceCommands);
   }
 
   /** Limits the number of lost hosts, so that the policy still allows the rest to write. */

@@ -15,6 +15,7 @@ public final class RunStatistics {
   private int promoted;
   private int reinstated;
   private int outlived;
+  private int switchedOff;
   private int confirmed;
   private int rules;
   private int rebuilt;
@@ -35,6 +36,9 @@ public final class RunStatistics {
         }
         if (c.choice().fences().stream().anyMatch(f -> f instanceof FencingEvidence.LeaseExpired)) {
           outlived++;
+        }
+        if (c.choice().fences().stream().anyMatch(f -> f instanceof FencingEvidence.HostOff)) {
+          switchedOff++;
         }
       }
       case ReplicatedCommand.Confirm _ -> confirmed++;
@@ -81,6 +85,7 @@ public final class RunStatistics {
         promoted,
         reinstated,
         outlived,
+        switchedOff,
         confirmed,
         rules,
         rebuilt,
@@ -98,6 +103,7 @@ public final class RunStatistics {
       long promoted,
       long reinstated,
       long outlived,
+      long switchedOff,
       long confirmed,
       long rules,
       long rebuilt,
@@ -105,7 +111,7 @@ public final class RunStatistics {
       long acknowledged,
       long excused) {
 
-    static final Numbers NONE = new Numbers(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
+    static final Numbers NONE = new Numbers(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
     Numbers plus(Numbers other) {
       return new Numbers(
@@ -116,6 +122,7 @@ public final class RunStatistics {
           promoted + other.promoted,
           reinstated + other.reinstated,
           outlived + other.outlived,
+          switchedOff + other.switchedOff,
           confirmed + other.confirmed,
           rules + other.rules,
           rebuilt + other.rebuilt,
@@ -133,6 +140,7 @@ public final class RunStatistics {
           promoted,
           reinstated,
           outlived,
+          switchedOff,
           confirmed,
           rules,
           rebuilt,

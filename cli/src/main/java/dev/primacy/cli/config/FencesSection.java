@@ -1,0 +1,85 @@
+package dev.primacy.cli.config;
+
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.units.Units;
+import dev.primacy.fencing.FenceCommand;
+import dev.primacy.manager.config.ManagerSettings.Fence;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Reads the fence commands from {@code manager.fences} of a host's configuration file. */
+final class FencesSection {
+
+  private static final SettingType<Duration> TIMEOUT =
+      new SettingType<>(
+          "write a time from 1s to 10min",
+          FenceCommand.DEFAULT_TIMEOUT,
+          text -> Units.parseTime(text).filter(t -> t.toSeconds() >= 1 && t.toSeconds() <= 600));
+
+  private FencesSection() {}
+
+  static List<Fence> read(Section manager, ConfigurationProblems findings) {
+    List<Fence> fences = new ArrayList<>();
+    Set<String> seen = new HashSet<>();
+    for (Section entry : manager.sections("fences")) {
+      Fence fence =
+          new Fence(
+              new ClusterId(entry.required("cluster", SettingType.NAME)),
+              new NodeId(entry.required("node", SettingType.NAME)),
+              command(entry, findings));
+      if (!seen.add(fence.cluster() + "/" + fence.node())) {
+        findings.add(
+            entry.place("node"),
+            entry.key("node"),
+            "has a fence command already",
+            "keep one for each node");
+      }
+      entry.reportUnknown();
+      fences.add(fence);
+    }
+    return fences;
+  }
+
+  /** A missing program or file must not keep a manager from starting; {@code check} shows it. */
+  private static FenceCommand command(Section entry, ConfigurationProblems findings) {
+    Optional<Path> secrets =
+        entry.has("secrets_file")
+            ? Optional.of(entry.required("secrets_file", SettingType.PATH))
+            : Optional.empty();
+    return new FenceCommand(
+        entry.required("program", SettingType.PATH),
+        entry.section("options").map(given -> options(given, findings)).orElseGet(TreeMap::new),
+        secrets,
+        entry.optional("timeout", TIMEOUT, FenceCommand.DEFAULT_TIMEOUT));
+  }
+
+  private static SortedMap<String, String> options(Section given, ConfigurationProblems findings) {
+    SortedMap<String, String> options = new TreeMap<>();
+    for (String name : given.names()) {
+      String value = given.required(name, SettingType.TEXT);
+      options.put(name, value);
+      if (name.equals("password") || name.equals("passwd")) {
+        findings.add(
+            given.place(name),
+            given.key(name),
+            "could be read by the agent's user",
+            "move it to a secrets_file");
+      } else if (!FenceCommand.isOption(name + "=" + value)) {
+        findings.add(
+            given.place(name),
+            given.key(name),
+            "cannot be passed to the program",
+            "write one line, and leave the action to the manager");
+      }
+    }
+    return options;
+  }
+}

@@ -1,0 +1,108 @@
+package dev.primacy.core.decision;
+
+import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.candidate.PrimaryChoiceResult;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.ReplicatedCommand.ActivateRule;
+import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LeaseTerms;
+import dev.primacy.core.durability.LoggedDurabilityRule.Floor;
+import dev.primacy.core.evidence.FencingEvidence;
+import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.FactsBuilder;
+import dev.primacy.core.given.Texts;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.SteppedAgent;
+import dev.primacy.core.node.WatchdogDuty;
+import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.view.NoActionReason;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Tests how the managers and the agent of a agree on whether a watchdog backs its lease. */
+final class WatchdogRuleTest {
+
+  private static final NodeId A = new NodeId("a");
+  private static final Optional<Duration> ARMED = Optional.of(Duration.ofSeconds(7));
+
+  private final ClusterBuilder cluster =
+      aCluster(Policy.ASYNC.withLease(LeaseTerms.DEFAULT.needingWatchdog(true)))
+          .withPrimary("a")
+          .withStandby("b");
+
+  private void reports(Optional<Duration> watchdog) {
+    cluster.facts("a", f -> f.watchdog(watchdog));
+    Decision decision = DurabilityRuleUpdater.decide(cluster.view());
+    assertThat(decision)
+        .isEqualTo(new Decision.Commit(new ChangeRule(DurabilityRule.NONE_REQUIRED, watchdog)));
+    cluster.apply(((Decision.Commit) decision).command());
+  }
+
+  private void activate() {
+    long rule = cluster.state().primaryEpochs().getLast().newestRule().number();
+    cluster.apply(new ActivateRule(rule, Optional.of(new Floor.At(Texts.at("1:100")))));
+  }
+
+  private Goal goal() {
+    return NodeGoals.of(cluster.view(), A).orElseThrow();
+  }
+
+  private PrimaryChoiceResult afterTheLease() {
+    cluster
+        .begin()
+        .silent("a", 60_000)
+        .candidate("b", "1:100")
+        .given(v -> v.sampled("1:100").leaseEndsIn("a", 0));
+    ChoosingPrimary begun = (ChoosingPrimary) cluster.state().operation();
+    return PrimaryChoiceResult.of(
+        cluster.view(), begun, FailoverCandidate.of(cluster.view(), begun));
+  }
+
+  @Test
+  void aBackedLeaseIsAFenceAfterTwoTimeoutsMore() {
+    reports(ARMED);
+    activate();
+    assertThat(cluster.state().longestLease(A).map(LeaseTerms::withMargin))
+        .contains(Duration.ofMillis(19_500));
+    assertThat(afterTheLease().choice().orElseThrow().fences())
+        .containsExactly(new FencingEvidence.LeaseExpired(new Epoch(1), A, List.of(), true));
+  }
+
+  @Test
+  void aReportAloneMakesItNoFence() {
+    reports(ARMED);
+    assertThat(afterTheLease().reason()).isEqualTo(NoActionReason.OLD_PRIMARY_NOT_FENCED);
+  }
+
+  @Test
+  void theAgentMayDisarmOnlyWhenItIsNoFenceAnyMore() {
+    reports(ARMED);
+    activate();
+    assertThat(WatchdogDuty.mayWithdraw(SteppedAgent.remembering(goal()).build())).isFalse();
+    assertThat(WatchdogDuty.mayWithdraw(SteppedAgent.remembering(new Goal.PromiseOnly()).build()))
+        .isFalse();
+    reports(Optional.empty());
+    assertThat(WatchdogDuty.mayWithdraw(SteppedAgent.remembering(goal()).build())).isTrue();
+    assertThat(afterTheLease().reason()).isEqualTo(NoActionReason.OLD_PRIMARY_NOT_FENCED);
+  }
+
+  @Test
+  void theAgentLoadsABackedRuleOnlyWhileThatWatchdogIsArmed() {
+    reports(ARMED);
+    SteppedAgent agent = SteppedAgent.agent(SteppedAgent.remembering(goal())).leased(0, 5000);
+    FactsBuilder facts = SteppedAgent.facts(aPrimary().marker(1).build());
+    assertThat(agent.step(facts.build())).isEqualTo("rests: NO_WATCHDOG");
+    assertThat(agent.step(facts.watchdog(Optional.of(Duration.ofSeconds(8))).build()))
+        .isEqualTo("rests: NO_WATCHDOG");
+    assertThat(agent.step(facts.watchdog(ARMED).build())).startsWith("loads");
+  }
+}

@@ -1,0 +1,225 @@
+package dev.primacy.fencing;
+
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.WatchdogDuty;
+import dev.primacy.core.order.Lease;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.units.Units;
+import dev.primacy.postgres.Findings;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Backs the lease of a primary with the host's watchdog. The device is fed only while the lease is
+ * valid. So it resets the host if the lease has expired and the agent has not seen the server end,
+ * for whatever reason (decision record 0039).
+ */
+public final class HostWatchdog implements AutoCloseable {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(HostWatchdog.class);
+
+  private static final long FEED_MILLIS = 250;
+  private static final Duration BETWEEN_TESTS = Duration.ofSeconds(5);
+
+  private final WatchdogSettings settings;
+  private final WatchdogDevice device;
+  private final ScheduledExecutorService feeder =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().name("watchdog").daemon().factory());
+
+  // All guarded by this.
+  private Optional<Lease> lease;
+  // Whether an earlier agent may have left the device armed when it died.
+  private boolean inherited;
+  private boolean leaving;
+  private boolean fed;
+  private Duration asked = Duration.ZERO;
+  private Duration granted = Duration.ZERO;
+  private Optional<String> obstacle = Optional.empty();
+  // Why the device failed when it was last opened. No test without opening it would show that.
+  private Optional<String> failure = Optional.empty();
+  private MonoTime testAt = now();
+  private MonoTime armAt = now();
+
+  /**
+   * @param lease the lease of the agent's previous process
+   */
+  public HostWatchdog(WatchdogSettings settings, Optional<Lease> lease) {
+    this.settings = settings;
+    this.device = new WatchdogDevice(settings.device());
+    this.lease = lease;
+    inherited = device.isArmed();
+    var _ = feeder.scheduleWithFixedDelay(this::feed, 0, FEED_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  public synchronized void keep(Optional<Lease> renewed) {
+    lease = renewed;
+  }
+
+  /** Takes a goal that the agent has saved. A pause must not wait for a server that hangs. */
+  public synchronized void accepted(AgentMemory memory) {
+    if (WatchdogDuty.isRuledOut(memory)) {
+      disarm();
+    }
+  }
+
+  /**
+   * Arms or disarms the device after an observation of the server.
+   *
+   * @return its timeout, if it is armed and the managers may rely on it
+   */
+  public synchronized Optional<Duration> follow(AgentMemory memory, ObservedServer server) {
+    accepted(memory);
+    WatchdogDuty duty = WatchdogDuty.of(memory, server);
+    if (duty == WatchdogDuty.DISARM || (isWithdrawn() && WatchdogDuty.mayWithdraw(memory))) {
+      disarm();
+    }
+    if (!device.isOpen() && !inherited) {
+      test();
+      if (duty == WatchdogDuty.ARM && !leaving && obstacle.isEmpty() && !now().isBefore(armAt)) {
+        validLease().ifPresent(this::arm);
+      }
+    }
+    return device.isOpen() && !isWithdrawn() ? Optional.of(granted) : Optional.empty();
+  }
+
+  /** Whether the agent wants to disarm, and first needs the managers to stop relying on it. */
+  private boolean isWithdrawn() {
+    return leaving
+        || (device.isOpen()
+            && (!fed
+                || lease.filter(held -> !settings.timeoutFor(held).equals(asked)).isPresent()));
+  }
+
+  private void test() {
+    if (!now().isBefore(testAt)) {
+      testAt = now().plus(BETWEEN_TESTS);
+      Optional<String> found = device.obstacle();
+      found.filter(_ -> !found.equals(obstacle)).ifPresent(why -> LOGGER.warn("{}", sentence(why)));
+      obstacle = found;
+    }
+  }
+
+  private void arm(Lease held) {
+    asked = settings.timeoutFor(held);
+    if (!open(Optional.of(asked))) {
+      return;
+    }
+    if (held.isLongerThan(granted)) {
+      device.disarm();
+      fail(
+          "its timeout of %s is shorter than the lease, so a harmless stall would reset the host; lower failover.delay, or use another device"
+              .formatted(Units.formatTime(granted)));
+      return;
+    }
+    LOGGER.info(
+        "the watchdog {} is armed: it resets this host if PostgreSQL still runs {} after the end of its lease",
+        settings.device(),
+        Units.formatTime(granted));
+  }
+
+  private boolean open(Optional<Duration> timeout) {
+    try {
+      granted = device.open(timeout);
+      fed = true;
+      failure = Optional.empty();
+      return true;
+    } catch (IOException e) {
+      fail(String.valueOf(e.getMessage()));
+      return false;
+    }
+  }
+
+  private void fail(String why) {
+    if (failure.filter(why::equals).isEmpty()) {
+      LOGGER.warn("{}", sentence(why));
+    }
+    failure = Optional.of(why);
+    armAt = now().plus(BETWEEN_TESTS);
+  }
+
+  private synchronized void feed() {
+    // Opening the device feeds it, too.
+    if (validLease().isEmpty()) {
+      return;
+    }
+    takeOver();
+    if (device.isOpen() && !device.feed()) {
+      fed = false;
+      fail("it cannot be fed; see: dmesg");
+    }
+  }
+
+  /**
+   * Opens a device that an earlier agent has armed. The managers know its timeout, so that stays.
+   */
+  private void takeOver() {
+    if (inherited) {
+      inherited = false;
+      if (open(Optional.empty())) {
+        asked = granted;
+      }
+      failure = Optional.empty(); // if another program has armed it, the next test says so
+    }
+  }
+
+  private void disarm() {
+    takeOver();
+    if (!device.isOpen()) {
+      return;
+    }
+    if (device.disarm()) {
+      LOGGER.info("the watchdog {} is disarmed", settings.device());
+    } else {
+      LOGGER.error(
+          "the watchdog {} cannot be disarmed, and may reset this host", settings.device());
+    }
+  }
+
+  private Optional<Lease> validLease() {
+    return lease.filter(held -> !held.isOver(now()));
+  }
+
+  /** Begins a planned end of the agent: the device is disarmed as soon as that is safe. */
+  public synchronized void leave() {
+    leaving = true;
+  }
+
+  public synchronized boolean isArmed() {
+    return device.isOpen() || inherited;
+  }
+
+  /** Adds the device to the agent's report, or what is wrong with it. */
+  public synchronized void describe(ServerDetails.Builder details) {
+    obstacle
+        .or(() -> failure)
+        .map(why ->
+            Findings.problem(
+                ServerFindingKind.SERVER_FINDING_KIND_WATCHDOG_UNUSABLE, "", sentence(why)))
+        .ifPresentOrElse(
+            details::addFindings, () -> details.setWatchdog(settings.device().toString()));
+  }
+
+  private String sentence(String why) {
+    return "the watchdog %s cannot back a lease: %s".formatted(settings.device(), why);
+  }
+
+  private static MonoTime now() {
+    return new MonoTime(System.nanoTime());
+  }
+
+  /** Stops feeding. A device that is still armed then resets the host. */
+  @Override
+  public void close() {
+    feeder.shutdownNow();
+  }
+}

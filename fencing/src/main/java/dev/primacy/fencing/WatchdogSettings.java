@@ -1,0 +1,24 @@
+package dev.primacy.fencing;
+
+import dev.primacy.core.order.Lease;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/**
+ * The watchdog of a host's file.
+ *
+ * @param timeout the least timeout to ask for; a longer lease raises it
+ */
+public record WatchdogSettings(Path device, Duration timeout) {
+
+  public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
+
+  /**
+   * Returns the timeout for a lease, in the whole seconds that a driver takes. It is never shorter
+   * than the lease, so a stall that the lease survives does not reset the host.
+   */
+  Duration timeoutFor(Lease lease) {
+    long millis = Math.max(timeout.toMillis(), lease.length().toMillis());
+    return Duration.ofSeconds(Math.ceilDiv(millis, 1000));
+  }
+}

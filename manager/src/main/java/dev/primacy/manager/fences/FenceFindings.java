@@ -1,0 +1,217 @@
+package dev.primacy.manager.fences;
+
+import static dev.primacy.api.v1.FenceFindingLevel.FENCE_FINDING_LEVEL_OK;
+import static dev.primacy.api.v1.FenceFindingLevel.FENCE_FINDING_LEVEL_PROBLEM;
+import static dev.primacy.api.v1.FenceFindingLevel.FENCE_FINDING_LEVEL_WARNING;
+
+import dev.primacy.api.v1.FenceFinding;
+import dev.primacy.api.v1.FenceFindingLevel;
+import dev.primacy.api.v1.FenceTest;
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.core.candidate.OperatorEvidence;
+import dev.primacy.core.durability.LeaseTerms;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.events.LogLine;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.units.Amounts;
+import dev.primacy.core.units.Units;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.HostFences.Attempt;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Describes the watchdogs and the fence commands of a cluster, for {@code explain} and {@code
+ * check}.
+ */
+public final class FenceFindings {
+
+  private final ClusterView view;
+  private final List<FenceFinding> found = new ArrayList<>();
+
+  private FenceFindings(ClusterView view) {
+    this.view = view;
+  }
+
+  /** Returns what this manager knows without running a command. */
+  public static List<FenceFinding> ofState(ClusterView view, Map<NodeId, ServerDetails> details) {
+    FenceFindings all = new FenceFindings(view);
+    all.addWatchdogs(details);
+    view.hostFences().timeouts().forEach(all::addAttempt);
+    all.addEstimate();
+    return List.copyOf(all.found);
+  }
+
+  public static List<FenceFinding> ofTests(
+      ClusterView view,
+      Map<NodeId, ServerDetails> details,
+      SortedMap<ManagerId, List<FenceTest>> tests) {
+    FenceFindings all = new FenceFindings(view);
+    all.addWatchdogs(details);
+    all.addTests(tests);
+    all.addEstimate();
+    return List.copyOf(all.found);
+  }
+
+  private void addWatchdogs(Map<NodeId, ServerDetails> details) {
+    Optional<LeaseTerms> lease = view.state().policy().lease();
+    for (NodeId node : view.state().nodes().ids()) {
+      if (view.report(node).isEmpty() || view.state().isObserved()) {
+        continue;
+      }
+      String device = details.getOrDefault(node, ServerDetails.getDefaultInstance()).getWatchdog();
+      if (device.isEmpty()) {
+        if (lease.filter(LeaseTerms::needsWatchdog).isPresent()
+            && !view.hostFences().hasCommand(node)) {
+          add(
+              FENCE_FINDING_LEVEL_PROBLEM,
+              "%s has no usable watchdog, so a failover needs an operator if its host falls silent while commits wait for no standby; set agent.watchdog in its file, or failover.lease_without_watchdog=accepted"
+                  .formatted(node));
+        }
+      } else if (lease.isEmpty()) {
+        add(
+            FENCE_FINDING_LEVEL_WARNING,
+            "the watchdog %s of %s is never armed, because failover.on_managers_lost is not stop"
+                .formatted(device, node));
+      } else {
+        add(FENCE_FINDING_LEVEL_OK, "the watchdog %s of %s %s".formatted(device, node, use(node)));
+      }
+    }
+  }
+
+  private String use(NodeId node) {
+    return view.state()
+        .longestLease(node)
+        .filter(_ -> view.state().isBackedByWatchdog(node))
+        .map(terms ->
+            "backs its lease: if the host falls silent, it counts as fenced within %d s"
+                .formatted(Math.ceilDiv(terms.withMargin().toMillis(), 1000)))
+        .orElse("is ready; it is armed while that node acknowledges commits alone");
+  }
+
+  private void addAttempt(NodeId node, Duration timeout) {
+    String command = "the fence command of " + node;
+    switch (view.hostFences().attempts().get(node)) {
+      case null ->
+          add(
+              FENCE_FINDING_LEVEL_OK,
+              command + " runs if no other fence stops that node as primary");
+      case Attempt.Running(MonoTime since) ->
+          add(
+              FENCE_FINDING_LEVEL_WARNING,
+              "%s has run for %d s, of at most %s"
+                  .formatted(
+                      command, view.now().since(since).toSeconds(), Units.formatTime(timeout)));
+      case Attempt.Off _ when OperatorEvidence.isSeenAlive(view, node) ->
+          add(
+              FENCE_FINDING_LEVEL_PROBLEM,
+              command
+                  + " confirmed that the host is off, but its server still answers; if that lasts, the command names another host");
+      case Attempt.Off _ ->
+          add(FENCE_FINDING_LEVEL_OK, command + " confirmed that the host is off");
+      case Attempt.Failed(MonoTime at, String reason) ->
+          add(
+              FENCE_FINDING_LEVEL_PROBLEM,
+              "%s failed %d s ago: %s; the leader's log has its output, and it is tried again"
+                  .formatted(command, view.now().since(at).toSeconds(), reason));
+    }
+  }
+
+  /** Says why no host would be switched off, if the limit on the loss is the reason. */
+  private void addEstimate() {
+    long limit = view.state().policy().lossBoundBytes();
+    long unseen = view.hostFences().unseenBytes().orElse(0);
+    if (unseen > limit) {
+      PrimaryEpoch last = view.state().primaryEpochs().getLast();
+      if (last.mayBeAsync() && !last.isBoundByLease()) {
+        add(
+            FENCE_FINDING_LEVEL_WARNING,
+            "%s may write %s until its fence command ends, more than failover.max_data_loss (%s), so a failover by that command needs an operator; raise the limit, or shorten the command's timeout"
+                .formatted(last.primary(), Amounts.bytes(unseen), Amounts.bytes(limit)));
+      }
+    }
+  }
+
+  private void addTests(SortedMap<ManagerId, List<FenceTest>> tests) {
+    SortedMap<String, SortedMap<ManagerId, FenceTest>> byNode = new TreeMap<>();
+    tests.forEach((manager, own) ->
+        own.stream()
+            .filter(test -> test.getCluster().equals(view.state().id().name()))
+            .forEach(test ->
+                byNode.computeIfAbsent(test.getNode(), _ -> new TreeMap<>()).put(manager, test)));
+    if (byNode.isEmpty()) {
+      return;
+    }
+    for (NodeId node : view.state().nodes().ids()) {
+      SortedMap<ManagerId, FenceTest> byManager = byNode.remove(node.name());
+      if (byManager == null) {
+        add(
+            FENCE_FINDING_LEVEL_WARNING,
+            node + " has no fence command, unlike other nodes; add it to manager.fences");
+      } else {
+        addTests(node, tests.keySet(), byManager);
+      }
+    }
+    byNode
+        .keySet()
+        .forEach(name ->
+            add(
+                FENCE_FINDING_LEVEL_WARNING,
+                "manager.fences names %s, which is no node of this cluster".formatted(name)));
+  }
+
+  private void addTests(NodeId node, Set<ManagerId> managers, Map<ManagerId, FenceTest> tests) {
+    List<ManagerId> working = new ArrayList<>();
+    for (ManagerId manager : managers) {
+      FenceTest test = tests.get(manager);
+      String command = "the fence command of %s on manager %s".formatted(node, manager);
+      if (test == null) {
+        add(
+            FENCE_FINDING_LEVEL_PROBLEM,
+            command + " is missing; add it to manager.fences there, and restart that manager");
+      } else if (!test.hasAgeSeconds()) {
+        add(
+            FENCE_FINDING_LEVEL_WARNING,
+            command + " is still being tested; check again in a moment");
+      } else if (!test.getFailure().isEmpty()) {
+        add(
+            FENCE_FINDING_LEVEL_PROBLEM,
+            "%s fails its test%s: %s; %s"
+                .formatted(
+                    command,
+                    age(List.of(test)),
+                    test.getFailure(),
+                    view.report(node).isPresent()
+                        ? "correct manager.fences there, or a failover may need an operator"
+                        : "if that host is off, switch it on"));
+      } else {
+        working.add(manager);
+      }
+    }
+    if (!working.isEmpty()) {
+      add(
+          FENCE_FINDING_LEVEL_OK,
+          "the fence command of %s works on %s, and says that the host is on%s"
+              .formatted(node, LogLine.listOf(working), age(tests.values())));
+    }
+  }
+
+  /** A slow command is still being tested, so its result is that of the previous check. */
+  private static String age(Collection<FenceTest> tests) {
+    long seconds = tests.stream().mapToLong(FenceTest::getAgeSeconds).max().orElse(0);
+    return seconds <= 1 ? "" : " (%d s ago; a newer test is under way)".formatted(seconds);
+  }
+
+  private void add(FenceFindingLevel level, String sentence) {
+    found.add(FenceFinding.newBuilder().setLevel(level).setSentence(sentence).build());
+  }
+}

@@ -1,0 +1,159 @@
+package dev.primacy.manager.fences;
+
+import dev.primacy.consensus.ReplicatedLog;
+import dev.primacy.consensus.SubmissionResult;
+import dev.primacy.core.cluster.AllClusters;
+import dev.primacy.core.cluster.Node;
+import dev.primacy.core.control.ControllerInput;
+import dev.primacy.core.control.ControllerOutput.SwitchOff;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.fencing.FenceCommand;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.config.ManagerSettings.Fence;
+import dev.primacy.os.Deadline;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/** Runs the fence commands that the controllers ask for, each on a thread of its own. */
+public final class FenceRunner implements AutoCloseable {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(FenceRunner.class);
+
+  private record Run(ClusterId cluster, SwitchOff request) {}
+
+  private final ManagerSettings settings;
+  private final ReplicatedLog<?, AllClusters, ?> log;
+  private final BiConsumer<ClusterId, ControllerInput> inbox;
+  private final Set<Run> wanted = ConcurrentHashMap.newKeySet();
+
+  public FenceRunner(
+      ManagerSettings settings,
+      ReplicatedLog<?, AllClusters, ?> log,
+      BiConsumer<ClusterId, ControllerInput> inbox) {
+    this.settings = settings;
+    this.log = log;
+    this.inbox = inbox;
+  }
+
+  /** Returns the timeout of each node of the cluster that has a fence command. */
+  public SortedMap<NodeId, Duration> timeouts(ClusterId cluster) {
+    SortedMap<NodeId, Duration> timeouts = new TreeMap<>();
+    of(cluster).forEach(fence -> timeouts.put(fence.node(), fence.command().timeout()));
+    return timeouts;
+  }
+
+  private Stream<Fence> of(ClusterId cluster) {
+    return settings.fences().stream().filter(fence -> fence.cluster().equals(cluster));
+  }
+
+  public void start(ClusterId cluster, SwitchOff request) {
+    FenceCommand command =
+        of(cluster)
+            .filter(fence -> fence.node().equals(request.node()))
+            .findFirst()
+            .orElseThrow()
+            .command();
+    Run run = new Run(cluster, request);
+    wanted.add(run);
+    Deadline deadline = Deadline.in(command.timeout(), () -> !wanted.contains(run));
+    Thread.ofVirtual()
+        .name("fence")
+        .start(() -> {
+          Optional<String> failure = Optional.of("a bug in the manager");
+          try {
+            failure = obstacle(run, deadline).or(() -> switchOff(run, command, deadline));
+          } finally {
+            ended(run, failure);
+          }
+        });
+  }
+
+  public void cancel(ClusterId cluster, SwitchOff request) {
+    wanted.remove(new Run(cluster, request));
+  }
+
+  private Optional<String> switchOff(Run run, FenceCommand command, Deadline deadline) {
+    say(
+        run,
+        Level.WARN,
+        "switching off the host of %s, because no other fence stops its PostgreSQL");
+    return command.switchOff(deadline);
+  }
+
+  private void ended(Run run, Optional<String> failure) {
+    boolean cancelled = !wanted.remove(run);
+    if (failure.isEmpty()) {
+      say(run, Level.WARN, "the host of %s is off; switch it on again when a new primary serves");
+    } else if (cancelled) {
+      say(run, Level.WARN, "the fence command of %s was cancelled; its host may be on or off");
+    } else {
+      say(
+          run,
+          Level.ERROR,
+          "the host of %s is not known to be off, so no standby is promoted yet: "
+              + failure.get().replace("%", "%%"));
+    }
+    inbox.accept(run.cluster(), new ControllerInput.SwitchOffEnded(run.request(), failure));
+  }
+
+  private static void say(Run run, Level level, String sentence) {
+    LOGGER
+        .atLevel(level)
+        .addKeyValue("cluster", run.cluster())
+        .log("{}", sentence.formatted(run.request().node()));
+  }
+
+  /**
+   * Returns why the command must not run. A manager that has stalled may not know that its
+   * successor has reinstated the node, so it first proves that it still leads.
+   */
+  private Optional<String> obstacle(Run run, Deadline deadline) {
+    boolean leads =
+        log.confirmLeadership()
+            .thenApply(answer -> answer instanceof SubmissionResult.Applied)
+            .toCompletableFuture()
+            .completeOnTimeout(false, deadline.remaining().toMillis(), TimeUnit.MILLISECONDS)
+            .exceptionally(_ -> false)
+            .join();
+    Optional<Node> node =
+        log.state()
+            .find(run.cluster())
+            .filter(state -> leads && state.epoch().equals(run.request().epoch()))
+            .filter(state ->
+                state.operation() instanceof Operation.ChoosingPrimary && !state.isPaused())
+            .flatMap(state -> state.nodes().find(run.request().node()));
+    if (node.isEmpty()) {
+      return Optional.of("it was not run, because this manager no longer leads that failover");
+    }
+    ManagersBesideHost others =
+        ManagersBesideHost.of(settings.id(), log.status().members(), node.get().settings());
+    if (!others.areMajority()) {
+      return Optional.of(
+          "it was not run, because without the manager on that host no majority would be left; start the missing manager");
+    }
+    if (!others.working().contains(settings.id())) {
+      // Nobody would hear the result. The next leader runs its own command.
+      var _ = log.handOver(others.working().getFirst());
+      return Optional.of(
+          "it was not run, because the leading manager runs on that host, and first transfers its leadership");
+    }
+    return Optional.empty();
+  }
+
+  @Override
+  public void close() {
+    wanted.clear();
+  }
+}

@@ -1,0 +1,103 @@
+package dev.primacy.manager.fences;
+
+import dev.primacy.api.v1.FenceTest;
+import dev.primacy.api.v1.ManagerServiceGrpc;
+import dev.primacy.api.v1.TestFencesRequest;
+import dev.primacy.api.v1.TestFencesResponse;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.config.ManagerSettings.Fence;
+import dev.primacy.manager.peers.PeerManagers;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Tests fence commands without switching a host off. Every manager tests its own, because each may
+ * have to lead a failover.
+ */
+public final class FenceTests {
+
+  // Shorter than the time for which a command waits for a manager.
+  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final int AT_ONCE = 4;
+
+  private record Result(Optional<String> failure, long atNanos) {}
+
+  private final ManagerSettings settings;
+  private final PeerManagers peers;
+  private final Semaphore programs = new Semaphore(AT_ONCE);
+  private final Map<Fence, CompletableFuture<?>> running = new ConcurrentHashMap<>();
+  private final Map<Fence, Result> results = new ConcurrentHashMap<>();
+
+  public FenceTests(ManagerSettings settings, PeerManagers peers) {
+    this.settings = settings;
+    this.peers = peers;
+  }
+
+  /** Returns the tests of each manager that answers, for one cluster or, without a name, all. */
+  public SortedMap<ManagerId, List<FenceTest>> onAllManagers(String cluster) {
+    TestFencesRequest request = TestFencesRequest.newBuilder().setCluster(cluster).build();
+    CompletableFuture<TestFencesResponse> own =
+        CompletableFuture.supplyAsync(() -> here(request), Thread::startVirtualThread);
+    SortedMap<ManagerId, List<FenceTest>> all = new TreeMap<>();
+    peers
+        .askAll(ManagerServiceGrpc.getTestFencesMethod(), request)
+        .forEach((manager, answer) -> all.put(manager, answer.getTestsList()));
+    all.put(settings.id(), own.join().getTestsList());
+    return all;
+  }
+
+  /**
+   * Tests this manager's commands. For one that takes long, it answers with the previous result.
+   */
+  public TestFencesResponse here(TestFencesRequest request) {
+    List<Fence> fences =
+        settings.fences().stream()
+            .filter(f ->
+                request.getCluster().isEmpty() || f.cluster().name().equals(request.getCluster()))
+            .toList();
+    CompletableFuture.allOf(fences.stream().map(this::start).toArray(CompletableFuture<?>[]::new))
+        .completeOnTimeout(null, PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+        .join();
+    TestFencesResponse.Builder response = TestFencesResponse.newBuilder();
+    for (Fence fence : fences) {
+      FenceTest.Builder test =
+          response
+              .addTestsBuilder()
+              .setCluster(fence.cluster().name())
+              .setNode(fence.node().name());
+      Result last = results.get(fence);
+      if (last != null) {
+        test.setAgeSeconds(TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - last.atNanos()))
+            .setFailure(last.failure().orElse(""));
+      }
+    }
+    return response.build();
+  }
+
+  private CompletableFuture<?> start(Fence fence) {
+    return running.compute(
+        fence,
+        (_, last) ->
+            last != null && !last.isDone()
+                ? last
+                : CompletableFuture.runAsync(() -> test(fence), Thread::startVirtualThread));
+  }
+
+  private void test(Fence fence) {
+    programs.acquireUninterruptibly();
+    try {
+      results.put(fence, new Result(fence.command().test(), System.nanoTime()));
+    } finally {
+      programs.release();
+    }
+  }
+}

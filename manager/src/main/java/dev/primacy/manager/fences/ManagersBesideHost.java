@@ -1,0 +1,45 @@
+package dev.primacy.manager.fences;
+
+import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ManagerId;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The managers that would still work if a node's host were switched off.
+ *
+ * @param all the size of the group
+ */
+record ManagersBesideHost(List<ManagerId> working, int all) {
+
+  private static final long SILENT_MILLIS = 3_000;
+
+  static ManagersBesideHost of(
+      ManagerId leader, List<LogStatus.Member> members, NodeSettings node) {
+    return new ManagersBesideHost(
+        members.stream()
+            .filter(m ->
+                m.id().equals(leader) || m.silentMillis().orElse(Long.MAX_VALUE) < SILENT_MILLIS)
+            .filter(m -> !isOnHostOf(node, m))
+            .map(LogStatus.Member::id)
+            .toList(),
+        members.size());
+  }
+
+  /** Compares the addresses as they are written. A loopback address names no host. */
+  private static boolean isOnHostOf(NodeSettings node, LogStatus.Member manager) {
+    return Stream.of(node.address(), node.replicationAddress())
+        .flatMap(address -> Address.parse(address).stream())
+        .filter(address -> !address.isLoopback())
+        .anyMatch(address ->
+            Address.parse(manager.address())
+                .filter(own -> own.host().equalsIgnoreCase(address.host()))
+                .isPresent());
+  }
+
+  boolean areMajority() {
+    return working.size() > all / 2;
+  }
+}

@@ -1,0 +1,44 @@
+package dev.primacy.manager.fences;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.id.ManagerId;
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+final class ManagersBesideHostTest {
+
+  private static final NodeSettings ON_HOST_1 = NodeSettings.at("pg1:5432");
+
+  private static ManagersBesideHost seenBy(String leader, long thirdSilentMillis) {
+    return ManagersBesideHost.of(
+        new ManagerId(leader),
+        List.of(member(1, 0), member(2, 0), member(3, thirdSilentMillis)),
+        ON_HOST_1);
+  }
+
+  private static LogStatus.Member member(int number, long silentMillis) {
+    return new LogStatus.Member(
+        new ManagerId("m" + number),
+        1,
+        "pg" + number + ":7401",
+        "",
+        OptionalLong.empty(),
+        OptionalLong.empty(),
+        OptionalLong.of(silentMillis));
+  }
+
+  @Test
+  void theLeaderOnThatHostIsNotAmongThem() {
+    assertThat(seenBy("m1", 0).working()).containsExactly(new ManagerId("m2"), new ManagerId("m3"));
+    assertThat(seenBy("m1", 0).areMajority()).isTrue();
+  }
+
+  @Test
+  void theyAreNoMajorityIfAnotherManagerIsMissing() {
+    assertThat(seenBy("m2", 60_000).areMajority()).isFalse();
+  }
+}

@@ -1,0 +1,181 @@
+package dev.primacy.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.primacy.chaos.ClusterUnderTest.Repair;
+import dev.primacy.chaos.HostNetworkNamespaces.Direction;
+import dev.primacy.core.given.StandInWatchdog;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.localcluster.LocalCluster;
+import dev.primacy.localcluster.LocalClusterLayout;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Tests both fences on real processes. Commits wait for no standby. Node n1 has a stand-in for a
+ * watchdog, and the managers can kill the container of n3.
+ */
+class FencesIT {
+
+  private static final NodeId GUARDED = new NodeId("n1");
+  private static final NodeId CONTAINED = new NodeId("n3");
+  private static final Hardware HARDWARE = new Hardware();
+
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.leasedOnHosts(3, HARDWARE);
+
+  private static final class Hardware implements RealCluster.StorageSetup {
+    private Optional<StandInWatchdog> watchdog = Optional.empty();
+    private Optional<ContainerHost> container = Optional.empty();
+
+    @Override
+    public void build(LocalCluster cluster) throws IOException {
+      LocalClusterLayout plan = cluster.plan();
+      watchdog = Optional.of(new StandInWatchdog(plan.directory().resolve("hardware")));
+      container = Optional.of(new ContainerHost(plan.directory()));
+      append(
+          plan.node(GUARDED).config(),
+          "  watchdog: {device: \"%s\"}".formatted(watchdog.get().device()));
+      for (var manager : plan.managers()) {
+        append(
+            manager.config(),
+            "  fences: [{cluster: %s, node: %s, %s}]"
+                .formatted(plan.cluster(), CONTAINED, container.get().fence()));
+      }
+    }
+
+    private static void append(Path file, String line) throws IOException {
+      Files.writeString(file, line + "\n", StandardOpenOption.APPEND);
+    }
+
+    @Override
+    public void remove() {
+      try (var _ = watchdog.orElse(null);
+          var _ = container.orElse(null)) {
+        watchdog = Optional.empty();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  private final LocalCluster cluster = CLUSTER.cluster();
+
+  @Test
+  void theWatchdogSparesARestartAndAPauseAndFiresBeforeASuccessorIsChosen() {
+    StandInWatchdog watchdog = HARDWARE.watchdog.orElseThrow();
+    // A lease that outlasts the start of an agent, even on a busy machine.
+    succeed(
+        "config", "set", name(), "failover.on_managers_lost=stop", "failover.delay=30s", "--yes");
+    succeed("config", "unset", name(), "failover.lease_without_watchdog", "--yes");
+    makePrimary(GUARDED);
+    awaitOutput("explain", "of n1 backs its lease");
+    assertThat(output("check")).contains("of n1 backs its lease", "n2 has no usable watchdog");
+    long epoch = CLUSTER.epoch();
+
+    ProcessHandle agent = cluster.agent(GUARDED).orElseThrow();
+    agent.destroy();
+    await()
+        .atMost(RealCluster.SOON)
+        .until(() -> !agent.isAlive() && watchdog.events().getLast().equals("disarmed"));
+    assertThat(output("explain")).doesNotContain("backs its lease");
+    assertThat(cluster.server(GUARDED).postmaster()).isPresent();
+    assertThat(CLUSTER.epoch()).isEqualTo(epoch);
+    cluster.startAgent(GUARDED);
+    awaitOutput("explain", "of n1 backs its lease");
+
+    succeed("pause", name(), "--reason", "a test");
+    await().atMost(RealCluster.SOON).until(() -> watchdog.events().getLast().equals("disarmed"));
+    succeed("resume", name());
+    awaitOutput("explain", "of n1 backs its lease");
+    assertThat(CLUSTER.epoch()).isEqualTo(epoch);
+
+    succeed("config", "unset", name(), "failover.delay", "--yes");
+    awaitOutput("explain", "it counts as fenced within 16 s");
+    assertThat(watchdog.events()).doesNotContain("fired");
+
+    var _ = cluster.freezeAgent(GUARDED);
+    Repair network = CLUSTER.testbed().partition(GUARDED, Direction.BOTH);
+    try {
+      await().atMost(RealCluster.SOON).until(() -> watchdog.events().contains("fired"));
+      assertThat(cluster.server(GUARDED).postmaster())
+          .as("nothing else has stopped it")
+          .isPresent();
+      cluster.killHost(GUARDED); // the stand-in resets nothing
+      await().atMost(RealCluster.SOON).until(() -> !cluster.primary().equals(GUARDED));
+      assertThat(output("explain")).contains("the watchdog has reset its host");
+    } finally {
+      cluster.killHost(GUARDED);
+      network.apply();
+      cluster.startAgent(GUARDED);
+    }
+  }
+
+  @Test
+  void aStandbyIsPromotedOnlyWhenTheFenceCommandHasStoppedTheContainer() throws IOException {
+    ContainerHost container = HARDWARE.container.orElseThrow();
+    succeed("config", "set", name(), "failover.on_managers_lost=keep", "--yes");
+    makePrimary(GUARDED);
+    container.take(cluster, CONTAINED);
+    await()
+        .atMost(RealCluster.SOON)
+        .until(() -> cluster.server(CONTAINED).postmaster().isPresent());
+    makePrimary(CONTAINED);
+    awaitOutput("check", "the fence command of n3 works on m1, m2 and m3");
+    Files.createFile(container.broken());
+    awaitOutput("check", "fails its test");
+
+    Repair network = CLUSTER.testbed().partition(CONTAINED, Direction.BOTH);
+    try {
+      awaitOutput("explain", "fence_container with action=off exited with 1");
+      assertThat(cluster.primary()).isEqualTo(CONTAINED);
+      assertThat(cluster.server(CONTAINED).postmaster()).isPresent();
+
+      Files.delete(container.broken());
+      await().atMost(RealCluster.SOON).until(() -> !cluster.primary().equals(CONTAINED));
+      assertThat(container.isRunning()).isFalse();
+      await()
+          .atMost(RealCluster.SOON)
+          .until(() -> cluster.server(CONTAINED).postmaster().isEmpty());
+      assertThat(output("explain")).contains("the fence command confirmed that its host is off");
+    } finally {
+      network.apply();
+    }
+    container.switchOn();
+    assertThat(CLUSTER.awaitSteady().getPrimary()).isNotEqualTo(CONTAINED.name());
+  }
+
+  private void makePrimary(NodeId node) {
+    if (!CLUSTER.awaitSteady().getPrimary().equals(node.name())) {
+      cluster.switchover(node);
+      await().atMost(RealCluster.SOON).until(() -> cluster.primary().equals(node));
+      var _ = CLUSTER.awaitSteady();
+    }
+  }
+
+  private String name() {
+    return cluster.plan().cluster().name();
+  }
+
+  private void succeed(String... arguments) {
+    Run run = Run.of(cluster, arguments);
+    assertThat(run.exit()).as("%s", run).isZero();
+  }
+
+  private String output(String command) {
+    return String.join("\n", Run.of(cluster, command, name()).out());
+  }
+
+  private void awaitOutput(String command, String words) {
+    await()
+        .pollInSameThread() // only this thread is in the cluster's network
+        .atMost(RealCluster.SOON)
+        .untilAsserted(() -> assertThat(output(command)).contains(words));
+  }
+}
