@@ -116,7 +116,7 @@ final class ZonesText {
           ". Start or add a standby in a further zone, or set synchronous.fallback to a time");
     }
     if (!keepsMajority(loss, managers)) {
-      text.append(". Run managers in three zones");
+      text.append(". Keep a manager running in each of three zones");
     }
     return text.toString();
   }

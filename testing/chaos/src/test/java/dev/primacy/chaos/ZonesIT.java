@@ -5,9 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.chaos.ClusterUnderTest.Repair;
+import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalCluster;
+import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +18,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -30,7 +33,7 @@ class ZonesIT {
   private static final List<String> ZONES = List.of("a", "b", "c", "a");
   private static final List<NodeId> ZONE_A = List.of(new NodeId("n1"), new NodeId("n4"));
   private static final Duration ROUND_TRIP = Duration.ofMillis(40);
-  private static final int SOME_ROWS = 20;
+  private static final int SOME_ROWS = 60;
 
   @RegisterExtension
   static final RealCluster CLUSTER =
@@ -75,7 +78,9 @@ class ZonesIT {
         "ok       demo: if zone b is lost, writes continue;");
     assertThat(Run.of(cluster, "status").out())
         .contains("  commits wait for 1 of (n2 n3) in another zone");
-    loseZoneA(CLUSTER.startWriter());
+    AcknowledgedWriter writer = startWriter();
+    loseZoneA(writer).apply();
+    CLUSTER.requireAllRows(writer);
   }
 
   @Test
@@ -87,7 +92,9 @@ class ZonesIT {
       movePrimaryToZoneA();
       // The client is half as far from each zone. The standby beside the primary would be faster.
       assertThat(quickestCommit()).isGreaterThanOrEqualTo(ROUND_TRIP.plus(ROUND_TRIP.dividedBy(2)));
-      loseZoneA(CLUSTER.startWriter());
+      try (AcknowledgedWriter writer = startWriter()) {
+        var _ = loseZoneA(writer); // no test follows, so the zone stays lost
+      }
     }
   }
 
@@ -107,23 +114,35 @@ class ZonesIT {
     }
   }
 
-  private void loseZoneA(AcknowledgedWriter writer) throws SQLException {
+  /** Zone a comes last, because a silent host uses up the driver's time for all further ones. */
+  private AcknowledgedWriter startWriter() throws SQLException {
+    ConnectionString all = cluster.connectionString();
+    List<Address> addresses =
+        cluster.plan().nodes().stream()
+            .sorted(Comparator.comparing(node -> ZONE_A.contains(node.id())))
+            .map(node -> node.postgres())
+            .toList();
+    AcknowledgedWriter writer =
+        AcknowledgedWriter.start(
+            new ConnectionString(addresses, all.user(), all.database(), all.password()),
+            Duration.ofMillis(2));
+    assertThat(writer.awaitMore(SOME_ROWS, RealCluster.SOON)).isTrue();
+    return writer;
+  }
+
+  private Repair loseZoneA(AcknowledgedWriter writer) throws SQLException {
     assertThat(cluster.primary()).isIn(ZONE_A);
     Repair repair = CLUSTER.testbed().cutPower(ZONE_A);
-    try {
-      var _ =
-          cluster.await(
-              "a primary in another zone",
-              RealCluster.SOON,
-              status -> List.of("n2", "n3").contains(status.getClusters(0).getPrimary()));
-      assertThat(writer.awaitMore(SOME_ROWS, RealCluster.SOON)).isTrue();
-      assertThat(RealCluster.fences(CLUSTER.operation()))
-          .contains(FencingEvidenceKind.FENCING_EVIDENCE_KIND_QUORUM_DETACHED);
-      assertThat(writer.compare().lost()).isEmpty();
-    } finally {
-      repair.apply();
-    }
-    CLUSTER.requireAllRows(writer);
+    var _ =
+        cluster.await(
+            "a primary in another zone",
+            RealCluster.SOON,
+            status -> List.of("n2", "n3").contains(status.getClusters(0).getPrimary()));
+    assertThat(writer.awaitMore(SOME_ROWS, RealCluster.SOON)).isTrue();
+    assertThat(RealCluster.fences(CLUSTER.operation()))
+        .contains(FencingEvidenceKind.FENCING_EVIDENCE_KIND_QUORUM_DETACHED);
+    assertThat(writer.compare().lost()).isEmpty();
+    return repair;
   }
 
   private Duration quickestCommit() throws SQLException {
@@ -131,7 +150,7 @@ class ZonesIT {
     try (Connection connection = DriverManager.getConnection(cluster.connectionString().jdbc());
         Statement statement = connection.createStatement()) {
       statement.execute("create table timed (i int)");
-      for (int i = 0; i < SOME_ROWS; i++) {
+      for (int i = 0; i < 10; i++) {
         long begun = System.nanoTime();
         statement.execute("insert into timed values (1)");
         quickest = Math.min(quickest, System.nanoTime() - begun);

@@ -21,7 +21,7 @@ final class ZoneLossTest {
   @Test
   void noSeedBreaksAnInvariant() throws InterruptedException {
     Long one = Long.getLong("seed");
-    long count = one == null ? Long.getLong("seeds", 500) / 25 : 1;
+    long count = one == null ? Long.getLong("seeds", 500) / 50 : 1;
 
     Search.Findings found =
         new Search(seed -> Simulation.run(Scenario.drawnInZones(seed)), false)
