@@ -1,9 +1,11 @@
-// Asks the manager for its state twice a second, and shows it. Texts never become HTML.
+// Asks the manager for its state twice a second, and shows it; for a table of clusters, every two seconds.
+// Texts never become HTML.
 'use strict';
 
 const SAMPLES = 240;
 const lags = new Map();
 let answeredAt = new Date();
+let showsMany = !location.search;
 
 const FENCES = {
   'quorum detached': 'its synchronous standbys had left it',
@@ -151,12 +153,41 @@ function headline(cluster) {
   return `${cluster.name}: ${words(cluster.phase, 'PHASE')}`;
 }
 
-function showState({names, status, problems, operations}) {
+function clusterRow(cluster) {
+  const more = cluster.problems > 1 ? ` (and ${cluster.problems - 1} more)` : '';
+  const cells = [
+    Object.assign(element('a', '', cluster.name), {href: `?${cluster.name}`}),
+    cluster.takes_writes ? 'work' : element('b', '', cluster.takes_writes === false ? 'fail' : 'unknown'),
+    cluster.primary,
+    `${cluster.working_nodes} of ${cluster.nodes}`,
+    cluster.lag_bytes !== undefined && bytes(Number(cluster.lag_bytes)),
+    cluster.first_problem + more || (cluster.phase === 'PHASE_OBSERVING' && 'only observed'),
+  ];
+  return element('tr', !cluster.problems ? 'good' : cluster.takes_writes ? 'busy' : 'bad', ...cells.map(cell => element('td', '', cell)));
+}
+
+// Only changed rows are replaced: a browser needs long to lay out a thousand.
+function showClusters(summaries) {
+  const table = document.getElementById('clusters');
+  const old = [...table.rows];
+  summaries.map(clusterRow).forEach((row, place) => {
+    if (!old[place]) table.append(row);
+    else if (!row.isEqualNode(old[place])) old[place].replaceWith(row);
+  });
+  old.slice(summaries.length).forEach(row => row.remove());
+}
+
+function showState({status, problems, operations}) {
   const [cluster] = status.clusters;
-  document.title = headline(cluster);
-  show('names', names.map(name => Object.assign(element('a', '', name), {href: `?${name}`})));
-  show('headline', [headline(cluster)]);
-  show('problems', problems.length ? problems.map(text => element('p', 'card bad', text)) : [element('p', 'card good', 'No problem found.')]);
+  const {summaries} = status;
+  const troubled = summaries.filter(each => each.problems).length;
+  showsMany = summaries.length > 0;
+  document.title = showsMany ? `${summaries.length} clusters, ${troubled || 'none'} with problems` : headline(cluster);
+  document.getElementById('back').hidden = showsMany || !location.search;
+  document.querySelectorAll('.one, .many').forEach(part => { part.hidden = part.matches('.many') !== showsMany; });
+  show('headline', [document.title]);
+  show('problems', problems.length || troubled ? problems.map(text => element('p', 'card bad', text)) : [element('p', 'card good', 'No problem found.')]);
+  showClusters(summaries);
   show('nodes', (cluster?.nodes ?? []).map(nodeCard));
   const access = cluster ? accessCards(cluster) : [];
   show('access', access.length ? access : ['None.']);
@@ -170,7 +201,7 @@ async function refresh() {
   const silence = document.getElementById('silence');
   try {
     if (document.hidden) return;
-    const answer = await fetch(`state${location.search}`, {signal: AbortSignal.timeout(3000)});
+    const answer = await fetch(`state${location.search}`, {signal: AbortSignal.timeout(showsMany ? 10000 : 3000)});
     showState(await answer.json());
     answeredAt = new Date();
     silence.hidden = true;
@@ -179,7 +210,7 @@ async function refresh() {
     silence.textContent = `This manager has not answered since ${when(answeredAt)}. Open the page of another one.`;
     silence.hidden = false;
   } finally {
-    setTimeout(refresh, 500);
+    setTimeout(refresh, showsMany ? 2000 : 500);
   }
 }
 

@@ -204,6 +204,7 @@ public final class Agent implements AutoCloseable {
         new AgentPorts(
             settings.http(),
             settings.tls(),
+            settings.cluster(),
             settings.health(),
             postgres.dataDir(),
             checks,

@@ -48,6 +48,7 @@ final class ManagerLink implements AutoCloseable {
   private static final long HANDOVER_SECONDS = 3;
   private static final long SHORTEST_PAUSE_MILLIS = 50;
   private static final long LONGEST_PAUSE_MILLIS = 500;
+  private static final long REVOKED_PAUSE_MILLIS = 3000;
   private static final long SETTLED_MILLIS = 1000;
 
   private static final Logger LOGGER = LoggerFactory.getLogger(ManagerLink.class);
@@ -59,7 +60,8 @@ final class ManagerLink implements AutoCloseable {
   private final Consumer<ReportsReceived> onReportsReceived;
   private final Consumer<Refusal> refused;
   private final ScheduledExecutorService scheduler;
-  private final ManagedChannel channel;
+  private final ChannelCredentials credentials;
+  private volatile ManagedChannel channel;
 
   // Guarded by this.
   private @Nullable Stream stream;
@@ -94,13 +96,17 @@ final class ManagerLink implements AutoCloseable {
     this.onReportsReceived = onReportsReceived;
     this.refused = refused;
     this.scheduler = scheduler;
-    this.channel =
-        NettyChannelBuilder.forAddress(manager.host(), manager.port(), credentials)
-            .keepAliveTime(KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS)
-            // Without a fixed window, gRPC measures the bandwidth with a ping after each message.
-            .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
-            .directExecutor()
-            .build();
+    this.credentials = credentials;
+    this.channel = newChannel(manager, credentials);
+  }
+
+  private static ManagedChannel newChannel(Address manager, ChannelCredentials credentials) {
+    return NettyChannelBuilder.forAddress(manager.host(), manager.port(), credentials)
+        .keepAliveTime(KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS)
+        // Without a fixed window, gRPC measures the bandwidth with a ping after each message.
+        .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
+        .directExecutor()
+        .build();
   }
 
   synchronized void dial() {
@@ -202,6 +208,13 @@ final class ManagerLink implements AutoCloseable {
     name = Optional.empty();
     if (failure != null) {
       Refusal.in(failure).ifPresentOrElse(this::refused, () -> lost(failure));
+      if (Refusal.in(failure).filter(why -> why.reason() == Refusal.Reason.REVOKED).isPresent()) {
+        // The old channel would resume its TLS session, and so never present a new certificate.
+        channel.shutdown();
+        channel = newChannel(manager, credentials);
+        var _ = scheduler.schedule(this::dial, REVOKED_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+        return;
+      }
     }
     failures++;
     long most = Math.min(LONGEST_PAUSE_MILLIS, SHORTEST_PAUSE_MILLIS << Math.min(failures, 8));

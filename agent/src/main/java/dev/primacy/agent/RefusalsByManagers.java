@@ -55,6 +55,7 @@ final class RefusalsByManagers {
       // just started and does not know it yet.
       case UNKNOWN_CLUSTER,
           NOT_ALLOWED,
+          REVOKED,
           NOT_LEADER,
           NO_LEADER,
           UNKNOWN_NODE,

@@ -14,6 +14,7 @@ import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalFacts;
@@ -141,7 +142,11 @@ final class AgentGaugesTest {
   private Page scrape() throws Exception {
     HttpServer http =
         AgentPages.serve(
-            new Address("127.0.0.1", 0), Optional.empty(), new HealthChecks(() -> {}), metrics);
+            new Address("127.0.0.1", 0),
+            Optional.empty(),
+            new ClusterId("orders"),
+            new HealthChecks(() -> {}),
+            metrics);
     try (HttpClient client = HttpClient.newHttpClient()) {
       URI uri = URI.create("http://127.0.0.1:" + http.getAddress().getPort() + "/metrics");
       return Page.read(

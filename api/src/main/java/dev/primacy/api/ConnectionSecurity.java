@@ -44,6 +44,7 @@ public final class ConnectionSecurity {
     return CertificateStatus.newBuilder()
         .setHolder(own.holder().toString())
         .setRemainingSeconds(own.remaining().toSeconds())
+        .addAllSerials(own.serials())
         .build();
   }
 }

@@ -41,8 +41,10 @@ public record Refusal(Reason reason, String message, Map<String, String> details
     BAD_MESSAGE(Status.Code.INVALID_ARGUMENT),
     /** The data directory belongs to another cluster. */
     FOREIGN_DATA(Status.Code.FAILED_PRECONDITION),
-    /** The role of the caller's certificate does not allow this call. */
+    /** The role or the limits of the caller's certificate do not allow this call. */
     NOT_ALLOWED(Status.Code.PERMISSION_DENIED),
+    /** The caller's certificate is revoked. A new one takes effect only on a new channel. */
+    REVOKED(Status.Code.PERMISSION_DENIED),
     /** Another agent already has a stream open for this node. */
     NODE_CLAIMED_TWICE(Status.Code.FAILED_PRECONDITION),
     /** Something else must be done first. The message says what. */

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 /**
  * The role and name of a certificate's holder. The certificate contains them as one URI name:
  * {@code spiffe://DOMAIN/primacy/ROLE/NAME}. The domain can be any, so that a company's own PKI can
- * issue such certificates.
+ * issue such certificates. The name may also contain {@link CertificateLimits}.
  *
  * @param name the ID of a manager, {@code CLUSTER/NODE} of an agent, or any name of a person or an
  *     application
@@ -23,7 +23,11 @@ public record CertificateHolder(CertificateRole role, String name) {
       Pattern.compile("[A-Za-z0-9._@-]{1,100}(/[A-Za-z0-9._@-]{1,100})?");
   private static final Pattern URI =
       Pattern.compile(
-          "spiffe://([A-Za-z0-9._-]{1,255})/primacy/([a-z]{1,20})/(" + NAME.pattern() + ")");
+          "spiffe://(?<domain>[A-Za-z0-9._-]{1,255})/primacy/"
+              + "(?<limits>(?<readOnly>read-only/)?(clusters/(?<clusters>[^/]+)/)?)"
+              + "(?<role>[a-z]{1,20})/(?<name>"
+              + NAME.pattern()
+              + ")");
 
   public CertificateHolder {
     if (!NAME.matcher(name).matches()) {
@@ -34,7 +38,11 @@ public record CertificateHolder(CertificateRole role, String name) {
 
   /** The URI name of this holder in a certificate. */
   public String uri(String domain) {
-    return "spiffe://" + domain + "/primacy/" + role.word() + "/" + name;
+    return uri(domain, CertificateLimits.NONE);
+  }
+
+  public String uri(String domain, CertificateLimits limits) {
+    return "spiffe://" + domain + "/primacy/" + limits.uriPart() + role.word() + "/" + name;
   }
 
   /** The name of the file that contains this holder's certificate and private key. */
@@ -49,22 +57,30 @@ public record CertificateHolder(CertificateRole role, String name) {
    */
   public static CertificateHolder of(X509Certificate certificate) throws CertificateException {
     Matcher uri = uri(certificate);
-    return new CertificateHolder(CertificateRole.of(uri.group(2)).orElseThrow(), uri.group(3));
+    CertificateRole role = CertificateRole.of(uri.group("role")).orElseThrow();
+    if (!role.canBeLimited() && !uri.group("limits").isEmpty()) {
+      throw new CertificateException("has limits, which only operators and clients can have");
+    }
+    // A limit in the wrong place must not pass as a part of the name.
+    if (role != CertificateRole.AGENT && uri.group("name").contains("/")) {
+      throw new CertificateException("has a slash in its name; limits stand before the role");
+    }
+    return new CertificateHolder(role, uri.group("name"));
   }
 
   /** Reads the domain in a certificate. Only processes of one domain accept each other. */
   static String domain(X509Certificate certificate) throws CertificateException {
-    return uri(certificate).group(1);
+    return uri(certificate).group("domain");
   }
 
-  private static Matcher uri(X509Certificate certificate) throws CertificateException {
+  static Matcher uri(X509Certificate certificate) throws CertificateException {
     List<Matcher> found = new ArrayList<>();
     Collection<List<?>> names = certificate.getSubjectAlternativeNames();
     for (List<?> name : names == null ? List.<List<?>>of() : names) {
       Matcher uri = URI.matcher(String.valueOf(name.get(1)));
       if (Integer.valueOf(URI_NAME).equals(name.get(0))
           && uri.matches()
-          && CertificateRole.of(uri.group(2)).isPresent()) {
+          && CertificateRole.of(uri.group("role")).isPresent()) {
         found.add(uri);
       }
     }

@@ -20,6 +20,11 @@ public enum CertificateRole {
     return name().toLowerCase(Locale.ROOT);
   }
 
+  /** Whether a certificate of this role may state {@link CertificateLimits}. */
+  public boolean canBeLimited() {
+    return this == OPERATOR || this == CLIENT;
+  }
+
   /** Returns the role with this word; empty if there is none. */
   public static Optional<CertificateRole> of(String word) {
     return Arrays.stream(values()).filter(role -> role.word().equals(word)).findFirst();

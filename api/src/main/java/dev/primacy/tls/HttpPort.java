@@ -1,13 +1,18 @@
 package dev.primacy.tls;
 
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsExchange;
 import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
 import java.util.EnumSet;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
@@ -19,8 +24,57 @@ import javax.net.ssl.TrustManager;
 public final class HttpPort {
 
   private static final int BACKLOG = 16;
+  private static final int FORBIDDEN = 403;
+
+  /** A page that shows each caller only what the limits of its certificate allow. */
+  public interface Page {
+    void serve(HttpExchange exchange, CertificateLimits limits) throws IOException;
+  }
 
   private HttpPort() {}
+
+  /** Serves a page on a port of {@link #open}, except to a revoked certificate. */
+  public static HttpHandler guarded(Optional<TlsFiles> tls, Page page) {
+    return exchange -> {
+      if (tls.isEmpty()) {
+        page.serve(exchange, CertificateLimits.NONE);
+        return;
+      }
+      try {
+        CallerIdentity caller = CallerIdentity.of(((HttpsExchange) exchange).getSSLSession());
+        if (tls.get().revoked().contains(caller.certificate())) {
+          forbid(exchange, RevokedCertificates.refusal(caller.certificate()));
+        } else {
+          page.serve(exchange, caller.limits());
+        }
+      } catch (CertificateException e) {
+        forbid(exchange, "the certificate " + e.getMessage());
+      }
+    };
+  }
+
+  /** Serves a page of one cluster, except to a certificate that is limited to others. */
+  public static Page ofCluster(String cluster, HttpHandler page) {
+    return (exchange, limits) -> {
+      if (limits.reaches(cluster)) {
+        page.handle(exchange);
+      } else {
+        forbid(exchange, "this certificate is limited to " + limits.clustersInWords());
+      }
+    };
+  }
+
+  private static void forbid(HttpExchange exchange, String why) throws IOException {
+    try (exchange) {
+      boolean hasBody = !exchange.getRequestMethod().equals("HEAD");
+      byte[] body = (why + "\n").getBytes(StandardCharsets.UTF_8);
+      exchange.getResponseHeaders().set("Content-Type", "text/plain; charset=utf-8");
+      exchange.sendResponseHeaders(FORBIDDEN, hasBody ? body.length : -1);
+      if (hasBody) {
+        exchange.getResponseBody().write(body);
+      }
+    }
+  }
 
   public static HttpServer open(InetSocketAddress address, Optional<TlsFiles> tls)
       throws IOException {

@@ -27,10 +27,15 @@ final class PeerCertificateCheck extends X509ExtendedTrustManager {
 
   private final Set<CertificateRole> roles;
   private final Supplier<TrustedRoots> trust;
+  private final RevokedCertificates revoked;
   private final Consumer<String> warnings;
 
   PeerCertificateCheck(
-      Set<CertificateRole> roles, Supplier<TrustedRoots> trust, Consumer<String> warnings) {
+      Set<CertificateRole> roles,
+      Supplier<TrustedRoots> trust,
+      RevokedCertificates revoked,
+      Consumer<String> warnings) {
+    this.revoked = revoked;
     this.roles = Set.copyOf(roles);
     this.trust = trust;
     this.warnings = warnings;
@@ -51,6 +56,11 @@ final class PeerCertificateCheck extends X509ExtendedTrustManager {
       trust.get().check(chain, isLate ? end : now);
       if (!roles.contains(peer.role())) {
         throw new CertificateException("has a role that may not connect here");
+      }
+      // Other roles are refused at each call instead, where they can read the reason.
+      if (peer.role() == CertificateRole.MANAGER
+          && revoked.contains(CertificateId.of(chain.get(0)))) {
+        throw new CertificateException("is revoked");
       }
       if (isLate) {
         warnings.accept(

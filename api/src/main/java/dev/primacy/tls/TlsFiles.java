@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import javax.net.ssl.KeyManager;
@@ -39,6 +40,8 @@ public final class TlsFiles {
   private final Path own;
   private final Path roots;
   private final Consumer<String> warnings;
+  private final RevokedCertificates revoked = new RevokedCertificates();
+  private final Set<String> serials = new ConcurrentSkipListSet<>();
   private volatile Loaded loaded;
 
   /** What both files contained when they were read. */
@@ -107,6 +110,18 @@ public final class TlsFiles {
     return Duration.between(WallClock.now(), TrustedRoots.end(current().credential().chain()));
   }
 
+  /**
+   * Returns the serial numbers of the certificates that this process has had since its start. An
+   * open connection may still use any of them.
+   */
+  public List<String> serials() {
+    return List.copyOf(serials);
+  }
+
+  public RevokedCertificates revoked() {
+    return revoked;
+  }
+
   /** Presents the newest certificate at each connection. */
   public KeyManager keyManager() {
     return new PresentedCertificate(() -> current().credential());
@@ -114,7 +129,7 @@ public final class TlsFiles {
 
   /** Accepts peers with one of these roles. */
   public TrustManager trusting(Set<CertificateRole> roles) {
-    return new PeerCertificateCheck(roles, () -> current().trust(), warnings);
+    return new PeerCertificateCheck(roles, () -> current().trust(), revoked, warnings);
   }
 
   /** Returns a context for servers and clients that use no gRPC. */
@@ -161,6 +176,8 @@ public final class TlsFiles {
       // Peers with the same roots would refuse a certificate of another CA. An expired one is
       // accepted here, because most peers still accept it.
       trust.check(chain, TrustedRoots.end(chain));
+      CertificateLimits.of(certificate); // peers would refuse limits that cannot be read
+      serials.add(CertificateId.of(certificate).serial());
       return new Loaded(
           ownTime,
           rootsTime,

@@ -10,6 +10,7 @@ import com.google.protobuf.Descriptors.FileDescriptor;
 import dev.primacy.api.v1.AdoptionProto;
 import dev.primacy.api.v1.AgentProto;
 import dev.primacy.api.v1.BackupProto;
+import dev.primacy.api.v1.CertificateProto;
 import dev.primacy.api.v1.DomainProto;
 import dev.primacy.api.v1.InspectionProto;
 import dev.primacy.api.v1.ManagerProto;
@@ -45,6 +46,7 @@ class WireCompatibilityTest {
         AdoptionProto.getDescriptor(),
         AgentProto.getDescriptor(),
         BackupProto.getDescriptor(),
+        CertificateProto.getDescriptor(),
         OperationProto.getDescriptor(),
         OperatorProto.getDescriptor(),
         OptionsProto.getDescriptor(),

@@ -6,6 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,5 +50,17 @@ class OpensslCertificateIT {
     SSLContext manager =
         TlsFiles.open(own, holder, System.out::println).context(Set.of(CertificateRole.MANAGER));
     assertThat(TlsFilesTest.connect(manager, manager)).isEqualTo(holder);
+
+    // The same commands, with the line for a limited certificate.
+    Matcher limited =
+        Pattern.compile("spiffe://example.com/primacy/read-only/[\\w./]+").matcher(page);
+    assertThat(limited.find()).isTrue();
+    String forReader = commands.replace(holder.uri("example.com"), limited.group());
+    forReader += "openssl x509 -noout -serial -in m1.crt >serial";
+    assertThat(new ProcessBuilder("sh", "-ec", forReader).directory(own.toFile()).start().waitFor())
+        .isZero();
+    X509Certificate made = PemFile.read(own.resolve("m1.crt")).certificates().get(0);
+    assertThat(CertificateLimits.of(made)).hasToString("the clusters orders, wages, read-only");
+    assertThat(own.resolve("serial")).hasContent("serial=" + CertificateId.of(made).serial());
   }
 }

@@ -10,6 +10,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
@@ -60,13 +61,29 @@ public record TestCa(Path directory, String domain) {
   }
 
   Path issue(CertificateHolder holder, int daysAgo, int days) throws IOException {
-    GeneralName uri = new GeneralName(GeneralName.uniformResourceIdentifier, holder.uri(domain));
+    return issue(holder.file(), holder.uri(domain), daysAgo, days);
+  }
+
+  /** Issues a certificate whose URI name ends with this path, and opens it. */
+  public TlsFiles issueAndOpen(String path) throws IOException {
+    String file = path.replace('/', '_') + ".pem";
+    return TlsFiles.open(
+        issue(file, "spiffe://" + domain + "/primacy/" + path, 0, 1), ignored -> {});
+  }
+
+  /** Names the certificate that these files had first. */
+  public static CertificateId id(TlsFiles files) {
+    return new CertificateId(files.holder(), files.serials().get(0));
+  }
+
+  private Path issue(String file, String name, int daysAgo, int days) throws IOException {
+    GeneralName uri = new GeneralName(GeneralName.uniformResourceIdentifier, name);
     write(
-        holder.file(),
+        file,
         List.of(Extension.create(Extension.subjectAlternativeName, false, new GeneralNames(uri))),
         daysAgo,
         days);
-    return directory.resolve(holder.file());
+    return directory.resolve(file);
   }
 
   /** Issues a certificate for a host. It began ten days ago, and is valid for so many days. */
@@ -100,7 +117,12 @@ public record TestCa(Path directory, String domain) {
           isRoot ? keys.getPrivate() : PemFile.read(directory.resolve(FILE)).key("EC");
       var draft =
           new JcaX509v3CertificateBuilder(
-              NAME, BigInteger.ONE, Date.from(from), until, subject, keys.getPublic());
+              NAME,
+              new BigInteger(64, new SecureRandom()),
+              Date.from(from),
+              until,
+              subject,
+              keys.getPublic());
       // OpenSSL tells CAs of the same name apart by these values.
       var ids = new JcaX509ExtensionUtils();
       var issuer =

@@ -3,6 +3,8 @@ package dev.primacy.certificates;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.WallClock;
 import dev.primacy.tls.CertificateHolder;
+import dev.primacy.tls.CertificateId;
+import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.PemFile;
 import dev.primacy.tls.TlsFiles;
@@ -54,6 +56,9 @@ public final class PrivateCa {
 
   /** The file with the private key and the certificate of the CA. */
   public static final String FILE = "ca.pem";
+
+  /** The file that names every issued certificate, so that a lost one can be revoked. */
+  public static final String ISSUED = "issued.txt";
 
   private static final int CA_DAYS = 3650;
   private static final X500Principal CA_NAME = new X500Principal("CN=Primacy CA");
@@ -123,20 +128,36 @@ public final class PrivateCa {
   /** Issues a certificate that begins at another time. */
   public Path issue(CertificateHolder holder, List<String> hosts, Instant from, int days)
       throws IOException {
-    boolean serves =
-        holder.role() == CertificateRole.MANAGER || holder.role() == CertificateRole.AGENT;
-    return write(holder, hosts, from, days, serves);
+    return write(holder, CertificateLimits.NONE, hosts, from, days, false);
   }
 
-  /** Issues a certificate that a server may present, whatever the role is. A pooler needs that. */
-  public Path issueForServer(CertificateHolder holder, List<String> hosts, int days)
+  /**
+   * Issues a certificate with limits.
+   *
+   * @param isForServer whether a server may present it, whatever the role is. A pooler needs that
+   */
+  public Path issue(
+      CertificateHolder holder,
+      CertificateLimits limits,
+      List<String> hosts,
+      int days,
+      boolean isForServer)
       throws IOException {
-    return write(holder, hosts, WallClock.now().minus(CLOCK_SKEW), days, true);
+    return write(holder, limits, hosts, WallClock.now().minus(CLOCK_SKEW), days, isForServer);
   }
 
   private Path write(
-      CertificateHolder holder, List<String> hosts, Instant from, int days, boolean serves)
+      CertificateHolder holder,
+      CertificateLimits limits,
+      List<String> hosts,
+      Instant from,
+      int days,
+      boolean isForServer)
       throws IOException {
+    boolean serves =
+        isForServer
+            || holder.role() == CertificateRole.MANAGER
+            || holder.role() == CertificateRole.AGENT;
     PemFile ca = PemFile.read(directory.resolve(FILE));
     X509Certificate issuer = ca.certificates().getFirst();
     X500Principal subject = new X500Principal("CN=" + holder.file().replace(".pem", ""));
@@ -144,7 +165,8 @@ public final class PrivateCa {
       KeyPair keys = newKeys();
       X509v3CertificateBuilder draft =
           draft(issuer.getSubjectX500Principal(), subject, keys, from, days)
-              .addExtension(Extension.subjectAlternativeName, false, names(holder, hosts))
+              .addExtension(
+                  Extension.subjectAlternativeName, false, names(holder.uri(DOMAIN, limits), hosts))
               .addExtension(Extension.authorityKeyIdentifier, false, keyIdentifier(issuer));
       if (!serves) {
         // libpq knows no roles, and would take it for a server's if a name matched.
@@ -154,9 +176,36 @@ public final class PrivateCa {
       String certificate = sign(draft, ca.key(issuer.getPublicKey().getAlgorithm()));
       Path file = directory.resolve(holder.file());
       DurableFiles.write(file, PemFile.write(keys.getPrivate()) + certificate);
+      X509Certificate issued = PemFile.read(file).certificates().getFirst();
+      Files.writeString(
+          directory.resolve(ISSUED),
+          "%s  until %s  %s%n"
+              .formatted(
+                  CertificateId.of(issued),
+                  issued.getNotAfter().toInstant(),
+                  CertificateLimits.of(issued)),
+          StandardOpenOption.CREATE,
+          StandardOpenOption.APPEND);
       return file;
     } catch (GeneralSecurityException | OperatorCreationException | IllegalArgumentException e) {
       throw failure(e);
+    }
+  }
+
+  /**
+   * Returns the limits in the holder's present certificate, if it has one.
+   *
+   * @throws IOException if that is damaged, so that a renewal never lifts a limit by accident
+   */
+  public CertificateLimits limitsOf(CertificateHolder holder) throws IOException {
+    Path file = directory.resolve(holder.file());
+    try {
+      return Files.exists(file)
+          ? CertificateLimits.of(PemFile.read(file).certificates().getFirst())
+          : CertificateLimits.NONE;
+    } catch (IOException | GeneralSecurityException e) {
+      throw new IOException(
+          "the limits in %s cannot be read; delete it, and give them again".formatted(file), e);
     }
   }
 
@@ -177,10 +226,9 @@ public final class PrivateCa {
     }
   }
 
-  private static GeneralNames names(CertificateHolder holder, List<String> hosts)
-      throws IOException {
+  private static GeneralNames names(String uri, List<String> hosts) throws IOException {
     List<GeneralName> names = new ArrayList<>();
-    names.add(new GeneralName(GeneralName.uniformResourceIdentifier, holder.uri(DOMAIN)));
+    names.add(new GeneralName(GeneralName.uniformResourceIdentifier, uri));
     for (String host : hosts) {
       boolean isAddress = IPAddress.isValid(host);
       if (!isAddress && !DNS_NAME.matcher(host).matches()) {

@@ -2,14 +2,20 @@ package dev.primacy.operatorclient;
 
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.CertificateServiceGrpc;
+import dev.primacy.api.v1.CertificateServiceGrpc.CertificateServiceBlockingStub;
 import dev.primacy.api.v1.GetTopologyRequest;
 import dev.primacy.api.v1.GetTopologyResponse;
+import dev.primacy.api.v1.ListCertificatesRequest;
+import dev.primacy.api.v1.ListCertificatesResponse;
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.OperatorServiceGrpc;
 import dev.primacy.api.v1.OperatorServiceGrpc.OperatorServiceBlockingStub;
 import dev.primacy.api.v1.RecoveryServiceGrpc;
 import dev.primacy.api.v1.RecoveryServiceGrpc.RecoveryServiceBlockingStub;
+import dev.primacy.api.v1.RevokeCertificateRequest;
+import dev.primacy.api.v1.RevokeCertificateResponse;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.Topology;
@@ -53,6 +59,7 @@ public final class ManagerClient implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofMillis(200);
   private static final Duration LONG_PAUSE = Duration.ofSeconds(1);
   private static final int LARGEST_ANSWER = 64 << 20;
+  private static final int MOST_NAMES = 20;
 
   private final List<Address> addresses;
   private final Duration timeout;
@@ -139,10 +146,13 @@ public final class ManagerClient implements AutoCloseable {
    * off may return an old state.
    */
   public <T> T leader(Function<OperatorServiceBlockingStub, T> question) {
-    Function<ManagedChannel, T> asked = channel -> question.apply(operators(channel));
+    return askLeader(channel -> question.apply(operators(channel)));
+  }
+
+  private <T> T askLeader(Function<ManagedChannel, T> asked) {
     return leading()
         .flatMap(address -> answer(ask(address, asked, Kind.QUESTION)))
-        .orElseGet(() -> query(question));
+        .orElseGet(() -> ask(asked, Kind.QUESTION));
   }
 
   private StatusResponse status(ManagedChannel channel) {
@@ -226,6 +236,23 @@ public final class ManagerClient implements AutoCloseable {
         .withDeadlineAfter(oneTry.toNanos(), TimeUnit.NANOSECONDS);
   }
 
+  /** Revokes a certificate. A repetition does no harm. */
+  public RevokeCertificateResponse revoke(String certificate) {
+    var request = RevokeCertificateRequest.newBuilder().setCertificate(certificate).build();
+    return ask(channel -> certificates(channel).revokeCertificate(request), Kind.REPEATABLE_CHANGE);
+  }
+
+  /** Returns the certificates as the leader knows them, or else any manager. */
+  public ListCertificatesResponse certificates() {
+    return askLeader(channel ->
+        certificates(channel).listCertificates(ListCertificatesRequest.getDefaultInstance()));
+  }
+
+  private CertificateServiceBlockingStub certificates(ManagedChannel channel) {
+    return CertificateServiceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(oneTry.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
   /** Returns the topology of the named cluster, or of all clusters if the name is empty. */
   public GetTopologyResponse topology(String cluster) {
     GetTopologyRequest request = GetTopologyRequest.newBuilder().setCluster(cluster).build();
@@ -252,7 +279,9 @@ public final class ManagerClient implements AutoCloseable {
         "there are %d clusters; add the name of one to the command: %s"
             .formatted(
                 clusters.size(),
-                String.join(" ", clusters.stream().map(Topology::getCluster).toList())));
+                clusters.size() > MOST_NAMES
+                    ? "primacy status lists them"
+                    : String.join(" ", clusters.stream().map(Topology::getCluster).toList())));
   }
 
   private <T> T ask(Function<ManagedChannel, T> question, Kind kind) {
@@ -420,6 +449,7 @@ public final class ManagerClient implements AutoCloseable {
           BAD_MESSAGE,
           FOREIGN_DATA,
           NOT_ALLOWED,
+          REVOKED,
           NODE_CLAIMED_TWICE,
           NOT_READY,
           STALE,

@@ -45,7 +45,7 @@ final class HabitsTest extends CommandFixture {
           assertThat(command.positionalParameters().stream().skip(1))
               .noneMatch(later -> later.paramLabel().contains("CLUSTER"));
           if (command.userObject() instanceof RemoteCommand
-              && !command.qualifiedName().matches("primacy (managers.*|page)")) {
+              && !command.qualifiedName().matches("primacy (managers.*|cert .*|page)")) {
             assertThat(command.positionalParameters().getFirst().paramLabel())
                 .as(command.qualifiedName())
                 .matches("\\[?CLUSTER.*|NAME");

@@ -26,11 +26,15 @@ import dev.primacy.manager.group.PeerService;
 import dev.primacy.manager.metrics.InstrumentedReplicatedLog;
 import dev.primacy.manager.metrics.ManagerGauges;
 import dev.primacy.manager.metrics.OperationCounts;
+import dev.primacy.manager.operator.ClusterSummaries;
 import dev.primacy.manager.operator.RequestRoutes;
 import dev.primacy.manager.operator.StatusQueries;
 import dev.primacy.manager.pause.PauseExpiry;
 import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.manager.revocation.RevocationFile;
+import dev.primacy.manager.revocation.RevocationHandler;
+import dev.primacy.manager.revocation.SeenCertificates;
 import dev.primacy.manager.rpc.ApiPort;
 import dev.primacy.manager.rpc.AuditQueue;
 import dev.primacy.manager.rpc.PortOpener;
@@ -41,6 +45,8 @@ import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.monitor.Prober;
 import dev.primacy.os.WallClock;
+import dev.primacy.tls.RevokedCertificates;
+import dev.primacy.tls.TlsFiles;
 import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
@@ -69,6 +75,7 @@ public final class Manager implements AutoCloseable {
   private final LeadershipMover placement;
   private final PauseExpiry pauseExpiry;
   private final MembershipWatch membership;
+  private final SeenCertificates callers = new SeenCertificates();
   private final CompletableFuture<End> ended = new CompletableFuture<>();
 
   /**
@@ -125,14 +132,31 @@ public final class Manager implements AutoCloseable {
     poolers = new PoolerStreams(loop::snapshots, log::status, this::post);
     ReplicatedClusters clusters = new ReplicatedClusters(log, loop::snapshots, peers::ping);
     StatusQueries questions =
-        new StatusQueries(settings, log, clusters, peers, agents, poolers, fenceTests);
+        new StatusQueries(
+            settings,
+            log,
+            clusters,
+            peers,
+            agents,
+            poolers,
+            fenceTests,
+            new ClusterSummaries(problems));
     LeaveGroupHandler leaveGroup =
         new LeaveGroupHandler(
             settings, member, peers, reason -> ended.complete(new End(reason, true)));
     RequestRouter router = new RequestRouter(settings.id(), log::status, peers);
     List<BindableService> services = new ArrayList<>(List.of(agents, poolers, topology));
     services.addAll(
-        new RequestRoutes(settings, member, peers, clusters, agents, poolers, questions, leaveGroup)
+        new RequestRoutes(
+                settings,
+                member,
+                peers,
+                clusters,
+                agents,
+                poolers,
+                questions,
+                leaveGroup,
+                new RevocationHandler(settings, log, clusters, peers, agents, callers))
             .addTo(router));
     services.add(
         new PeerService(
@@ -150,8 +174,13 @@ public final class Manager implements AutoCloseable {
             .andThen(page -> page.set(ManagerMetric.SUBSCRIBERS, topology.subscribers()))
             .andThen(poolers::addGauges)
             .andThen(page -> addCertificateGauge(page, settings)));
-    http = ManagerPages.serve(settings.self().http(), settings.tls(), log::status, metrics);
-    http.createContext("/", StatusPage.of(questions, problems));
+    http =
+        ManagerPages.serve(
+            settings.self().http(),
+            settings.tls(),
+            log::status,
+            metrics,
+            (exchange, limits) -> StatusPage.of(questions, problems, limits).handle(exchange));
     pauseExpiry = new PauseExpiry(clusters, log::status, history::add);
     placement = new LeadershipMover(settings.id(), log, loop::snapshots, Manager::now);
     membership =
@@ -174,16 +203,16 @@ public final class Manager implements AutoCloseable {
       Function<StatusResponse, List<String>> problems,
       Function<NoActionReason, String> reasons)
       throws IOException {
+    RevocationFile revocations =
+        RevocationFile.load(
+            settings.dataDir(),
+            settings.tls().map(TlsFiles::revoked).orElseGet(RevokedCertificates::new));
     PeerManagers peers = new PeerManagers(settings);
     try {
+      JoinedGroup member = GroupJoiner.await(settings, peers, onIteration);
+      member.log().addListener(revocations);
       Manager manager =
-          new Manager(
-              settings,
-              peers,
-              GroupJoiner.await(settings, peers, onIteration),
-              onIteration,
-              problems,
-              new ClusterEventLog(reasons));
+          new Manager(settings, peers, member, onIteration, problems, new ClusterEventLog(reasons));
       manager.run();
       return manager;
     } catch (IOException | RuntimeException e) {
@@ -196,7 +225,7 @@ public final class Manager implements AutoCloseable {
       throws IOException {
     HealthStatusManager health = new HealthStatusManager();
     NettyServerBuilder builder =
-        ApiPort.server(settings, history::add)
+        ApiPort.server(settings, history::add, callers::add)
             .addService(health.getHealthService())
             .addService(ProtoReflectionServiceV1.newInstance());
     services.forEach(builder::addService);

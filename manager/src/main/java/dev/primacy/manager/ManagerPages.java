@@ -12,19 +12,21 @@ import dev.primacy.core.id.ManagerId;
 import dev.primacy.manager.rpc.PortOpener;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.MetricsPage;
+import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.HttpPort;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 
 /**
- * Serves a manager's health and metrics over HTTP. The health page answers 200 while the manager
- * takes part in a group that has a leader, and 503 otherwise.
+ * Serves a manager's health, metrics and status page over HTTP. The health page answers 200 while
+ * the manager takes part in a group that has a leader, and 503 otherwise.
  */
 final class ManagerPages {
 
@@ -39,7 +41,11 @@ final class ManagerPages {
   private ManagerPages() {}
 
   static HttpServer serve(
-      Address address, Optional<TlsFiles> tls, Supplier<LogStatus> status, Metrics metrics)
+      Address address,
+      Optional<TlsFiles> tls,
+      Supplier<LogStatus> status,
+      Metrics metrics,
+      HttpPort.Page statusPage)
       throws IOException {
     HttpServer http =
         PortOpener.on(
@@ -47,10 +53,23 @@ final class ManagerPages {
             "http",
             () -> HttpPort.open(new InetSocketAddress(address.host(), address.port()), tls));
     http.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
-    http.createContext("/health", exchange -> answer(exchange, status.get()));
-    http.createContext(MetricsPage.PATH, new MetricsPage(metrics));
+    Map<String, HttpPort.Page> pages =
+        Map.of(
+            "/",
+            statusPage,
+            "/health",
+            (exchange, _) -> answer(exchange, status.get()),
+            MetricsPage.PATH,
+            (exchange, limits) -> metrics(metrics, limits).handle(exchange));
+    pages.forEach((path, page) -> http.createContext(path, HttpPort.guarded(tls, page)));
     http.start();
     return http;
+  }
+
+  private static MetricsPage metrics(Metrics metrics, CertificateLimits limits) {
+    return limits.reachesAllClusters()
+        ? new MetricsPage(metrics)
+        : new MetricsPage(metrics, limits::reaches);
   }
 
   private static void answer(HttpExchange exchange, LogStatus log) throws IOException {

@@ -11,25 +11,26 @@ import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.Names;
 import dev.primacy.manager.operator.StatusQueries;
+import dev.primacy.manager.rpc.LimitedAnswers;
+import dev.primacy.tls.CertificateLimits;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the read-only page for browsers: three files, and the state that their script shows.
  *
- * @param clusters gives the names of all clusters
- * @param statusOf gives the status of the managers and of the named cluster
+ * @param statusOf gives the status of the managers and of the named cluster. If there is no such
+ *     cluster, it gives the summaries of all, or the status of the only one
  * @param problems says in words what is wrong, and what to do
  */
 public record StatusPage(
-    Supplier<List<String>> clusters,
     Function<String, StatusResponse> statusOf,
     Function<String, HistoryResponse> historyOf,
     Function<StatusResponse, List<String>> problems)
@@ -42,10 +43,19 @@ public record StatusPage(
   private static final JsonFormat.Printer PRINTER =
       JsonFormat.printer().preservingProtoFieldNames().alwaysPrintFieldsWithNoPresence();
 
-  static StatusPage of(StatusQueries queries, Function<StatusResponse, List<String>> problems) {
+  static StatusPage of(
+      StatusQueries queries,
+      Function<StatusResponse, List<String>> problems,
+      CertificateLimits limits) {
     return new StatusPage(
-        () -> queries.clusters().snapshots().keySet().stream().map(ClusterId::name).toList(),
-        queries::status,
+        name -> {
+          boolean isKnown =
+              Names.isName(name)
+                  && limits.reaches(name)
+                  && queries.clusters().snapshots().containsKey(new ClusterId(name));
+          StatusResponse status = queries.status(isKnown ? name : "", limits);
+          return queries.summaries().of(new LimitedAnswers(limits).of(status));
+        },
         queries::history,
         problems);
   }
@@ -66,20 +76,16 @@ public record StatusPage(
     }
   }
 
-  /** Returns the names of all clusters, and the state of the wanted one or else of the first. */
   private byte[] state(@Nullable String wanted) throws IOException {
-    List<String> names = clusters.get();
-    String shown =
-        wanted != null && names.contains(wanted) ? wanted : names.stream().findFirst().orElse("");
-    StatusResponse status = statusOf.apply(shown);
+    StatusResponse status = statusOf.apply(wanted == null ? "" : wanted);
     JsonArray operations = new JsonArray();
-    if (!shown.isEmpty()) {
+    if (status.getClustersCount() > 0) {
+      String shown = status.getClusters(0).getName();
       for (OperationRecord operation : historyOf.apply(shown).getOperationsList()) {
         operations.add(JsonParser.parseString(PRINTER.print(operation)));
       }
     }
     JsonObject state = new JsonObject();
-    state.add("names", GSON.toJsonTree(names));
     state.add("status", JsonParser.parseString(PRINTER.print(status)));
     state.add("problems", GSON.toJsonTree(problems.apply(status)));
     state.add("operations", operations);

@@ -36,7 +36,13 @@ final class ManagerPagesTest {
     metrics.gauges(
         new ManagerGauges(
             log::status, TreeMap::new, _ -> Map.of(), () -> new MonoTime(System.nanoTime())));
-    http = ManagerPages.serve(new Address("127.0.0.1", 0), Optional.empty(), log::status, metrics);
+    http =
+        ManagerPages.serve(
+            new Address("127.0.0.1", 0),
+            Optional.empty(),
+            log::status,
+            metrics,
+            (exchange, _) -> exchange.close());
   }
 
   @AfterEach

@@ -1,8 +1,10 @@
 package dev.primacy.agent.health;
 
 import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.MetricsPage;
@@ -13,6 +15,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.concurrent.Executors;
+import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -29,12 +32,18 @@ public final class AgentPages {
 
   /** Serves the metrics and the health checks. */
   public static HttpServer serve(
-      Address address, Optional<TlsFiles> tls, HealthChecks checks, Metrics metrics)
+      Address address,
+      Optional<TlsFiles> tls,
+      ClusterId cluster,
+      HealthChecks checks,
+      Metrics metrics)
       throws IOException {
     try {
       HttpServer http = HttpPort.open(new InetSocketAddress(address.host(), address.port()), tls);
-      http.createContext(MetricsPage.PATH, new MetricsPage(metrics));
-      return start(http, checks);
+      UnaryOperator<HttpHandler> guarded =
+          page -> HttpPort.guarded(tls, HttpPort.ofCluster(cluster.name(), page));
+      http.createContext(MetricsPage.PATH, guarded.apply(new MetricsPage(metrics)));
+      return start(http, guarded.apply(exchange -> answer(exchange, checks)));
     } catch (IOException e) {
       throw cannotListen(address, "agent.http", e);
     }
@@ -45,15 +54,16 @@ public final class AgentPages {
       throws IOException {
     try {
       return start(
-          HttpPort.openToAll(new InetSocketAddress(address.host(), address.port()), tls), checks);
+          HttpPort.openToAll(new InetSocketAddress(address.host(), address.port()), tls),
+          exchange -> answer(exchange, checks));
     } catch (IOException e) {
       throw cannotListen(address, "agent.health", e);
     }
   }
 
-  private static HttpServer start(HttpServer http, HealthChecks checks) {
+  private static HttpServer start(HttpServer http, HttpHandler checks) {
     http.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
-    http.createContext("/", exchange -> answer(exchange, checks));
+    http.createContext("/", checks);
     http.start();
     return http;
   }

@@ -5,6 +5,7 @@ import dev.primacy.agent.othertools.LocalPatroni;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.PostgresTls;
@@ -65,6 +66,7 @@ public final class AgentPorts implements AutoCloseable {
   public AgentPorts(
       Address http,
       Optional<TlsFiles> tls,
+      ClusterId cluster,
       Optional<HealthAddress> health,
       Path dataDir,
       HealthChecks checks,
@@ -78,7 +80,7 @@ public final class AgentPorts implements AutoCloseable {
         expectsPatroni || patroni.hasLeftTrace()
             ? patroni.port().orElse(health.isPresent() ? forChecks.address().port() : USUAL_PORT)
             : 0;
-    add(new Port(http, true, () -> AgentPages.serve(http, tls, checks, metrics)));
+    add(new Port(http, true, () -> AgentPages.serve(http, tls, cluster, checks, metrics)));
     if (health.isPresent()) {
       add(healthPort(forChecks.address(), true));
     }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.agent.othertools.IdleProgram;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.metrics.Metrics;
 import java.io.IOException;
@@ -95,6 +96,7 @@ final class AgentPortsTest {
     return new AgentPorts(
         new Address("127.0.0.1", 0),
         Optional.empty(),
+        new ClusterId("c"),
         Optional.of(new HealthAddress(new Address(HOST, port), Optional.empty())),
         data,
         checks,

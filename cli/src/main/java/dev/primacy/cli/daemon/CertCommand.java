@@ -2,26 +2,39 @@ package dev.primacy.cli.daemon;
 
 import dev.primacy.certificates.PrivateCa;
 import dev.primacy.cli.command.CommandContext;
+import dev.primacy.core.id.Names;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.tls.CertificateHolder;
+import dev.primacy.tls.CertificateId;
+import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.CertificateRole;
+import dev.primacy.tls.PemFile;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The {@code cert} command: makes certificates for those who have no PKI of their own. */
+/** The {@code cert} command: makes certificates for those who have no PKI, and revokes any. */
 @Command(
     name = "cert",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
-    description = "Makes the certificates of managers, agents, operators and applications.",
-    subcommands = {CertCommand.CreateCa.class, CertCommand.Issue.class})
+    description =
+        "Makes and revokes the certificates of managers, agents, operators and applications.",
+    subcommands = {
+      CertCommand.CreateCa.class,
+      CertCommand.Issue.class,
+      RevocationCommands.Revoke.class,
+      RevocationCommands.ListAll.class
+    })
 public final class CertCommand implements Runnable {
 
   @Override
@@ -123,6 +136,24 @@ public final class CertCommand implements Runnable {
                 + " each renewal.")
     private boolean server;
 
+    @Option(
+        names = "--clusters",
+        paramLabel = "CLUSTER,...",
+        description =
+            "Limit an operator or a client to these clusters. Default: as the renewed certificate.")
+    private List<String> clusterLists = List.of();
+
+    @Option(
+        names = "--read-only",
+        description =
+            "Limit an operator or a client to reading. Default: as the renewed certificate.")
+    private boolean isReadOnly;
+
+    @Option(
+        names = "--reset-limits",
+        description = "Do not keep the limits of the renewed certificate.")
+    private boolean resetsLimits;
+
     private final CommandContext context;
 
     Issue(CommandContext context) {
@@ -135,10 +166,13 @@ public final class CertCommand implements Runnable {
       if (days < 1) {
         throw new CommandFailure(Exit.USAGE, "--days must be 1 or more");
       }
+      checkLimits(holder);
       try {
         PrivateCa ca = PrivateCa.open(where.directory);
         List<String> names = hosts.isEmpty() ? ca.hostsOf(holder) : hosts;
-        Path file = server ? ca.issueForServer(holder, names, days) : ca.issue(holder, names, days);
+        CertificateLimits limits = limits(ca, holder);
+        Path file = ca.issue(holder, limits, names, days, server);
+        X509Certificate issued = PemFile.read(file).certificates().getFirst();
         if (names.isEmpty() && holder.role() == CertificateRole.AGENT) {
           context.say(
               "this certificate names no host, so no standby can verify a PostgreSQL that presents it;"
@@ -147,10 +181,46 @@ public final class CertCommand implements Runnable {
         context
             .out()
             .printf(
-                "issued %s%nCopy it and %s to %s.%n", file, TlsFiles.ROOTS, destination(holder));
-      } catch (IOException e) {
+                "issued %s%nIt has the serial number %s, and reaches %s.%nCopy it and %s to %s.%n",
+                file,
+                CertificateId.of(issued).serial(),
+                CertificateLimits.of(issued),
+                TlsFiles.ROOTS,
+                destination(holder));
+      } catch (IOException | CertificateException e) {
         throw new CommandFailure(Exit.FAILED, String.valueOf(e.getMessage()));
       }
+    }
+
+    // picocli would make no name at all of ",", and the certificate would reach every cluster.
+    private List<String> clusters() {
+      return clusterLists.stream().flatMap(list -> Stream.of(list.split(",", -1))).toList();
+    }
+
+    private void checkLimits(CertificateHolder holder) {
+      List<String> clusters = clusters();
+      if (!holder.role().canBeLimited() && (isReadOnly || !clusters.isEmpty())) {
+        throw new CommandFailure(
+            Exit.USAGE, "--clusters and --read-only are only for operators and clients");
+      }
+      for (String cluster : clusters) {
+        if (!Names.isName(cluster)) {
+          throw new CommandFailure(
+              Exit.USAGE,
+              "--clusters: '%s' is not a cluster's name; use lower-case letters, digits and hyphens"
+                  .formatted(cluster));
+        }
+      }
+    }
+
+    private CertificateLimits limits(PrivateCa ca, CertificateHolder holder) throws IOException {
+      CertificateLimits before =
+          resetsLimits || !holder.role().canBeLimited()
+              ? CertificateLimits.NONE
+              : ca.limitsOf(holder);
+      return new CertificateLimits(
+          clusterLists.isEmpty() ? before.clusters() : clusters(),
+          isReadOnly || before.isReadOnly());
     }
 
     private static String destination(CertificateHolder holder) {

@@ -1,7 +1,6 @@
 package dev.primacy.cli.inspect;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.HistoryRequest;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
@@ -75,16 +74,26 @@ public final class PageCommand extends RemoteCommand {
 
   private static StatusPage page(ManagerClient managers) {
     return new StatusPage(
-        () -> status(managers, "").getClustersList().stream().map(ClusterStatus::getName).toList(),
-        name -> status(managers, name),
+        name -> statusOrAll(managers, name),
         name ->
             managers.query(
                 operator -> operator.history(HistoryRequest.newBuilder().setCluster(name).build())),
         status -> CheckText.of(status).problems());
   }
 
+  private static StatusResponse statusOrAll(ManagerClient managers, String cluster) {
+    try {
+      return status(managers, cluster);
+    } catch (CommandFailure e) {
+      if (cluster.isEmpty() || e.exit() != Exit.FAILED) {
+        throw e;
+      }
+      return status(managers, ""); // the cluster may have been deleted
+    }
+  }
+
   private static StatusResponse status(ManagerClient managers, String cluster) {
-    return managers.query(
-        operator -> operator.status(StatusRequest.newBuilder().setCluster(cluster).build()));
+    return managers.query(operator ->
+        operator.status(StatusRequest.newBuilder().setCluster(cluster).setSummarize(true).build()));
   }
 }

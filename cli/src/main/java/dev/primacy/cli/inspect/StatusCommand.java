@@ -5,6 +5,7 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.Seconds;
+import dev.primacy.cli.output.Format;
 import dev.primacy.cli.output.StatusText;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
@@ -13,7 +14,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The {@code status} command: shows every cluster with its nodes, and the managers. */
+/**
+ * The {@code status} command: shows one cluster with its nodes or a table of many, and the
+ * managers.
+ */
 @Command(
     name = "status",
     description = "Shows the current state of clusters, nodes and managers, with any problem.")
@@ -22,8 +26,13 @@ public final class StatusCommand extends FormattedCommand {
   @Parameters(
       arity = "0..1",
       paramLabel = "CLUSTER",
-      description = "The cluster's name. Default: all clusters.")
+      description = "The cluster's name. Default: all clusters, in one table with problems first.")
   private @Nullable String cluster;
+
+  @Option(
+      names = "--nodes",
+      description = "Show every cluster with its nodes. JSON and YAML always do.")
+  private boolean nodes;
 
   @Option(
       names = {"-w", "--watch"},
@@ -46,7 +55,10 @@ public final class StatusCommand extends FormattedCommand {
   @Override
   public void run(ManagerClient managers) {
     StatusRequest request =
-        StatusRequest.newBuilder().setCluster(cluster == null ? "" : cluster).build();
+        StatusRequest.newBuilder()
+            .setCluster(cluster == null ? "" : cluster)
+            .setSummarize(format == Format.TABLE && !nodes)
+            .build();
     if (watch) {
       new StatusWatch(context, format, remote.style())
           .run(
@@ -55,6 +67,6 @@ public final class StatusCommand extends FormattedCommand {
       return;
     }
     StatusResponse status = managers.leader(operator -> operator.status(request));
-    print(status, () -> StatusText.of(status, remote.style()));
+    print(status, () -> StatusText.of(status, remote.style(), context.isTerminal()));
   }
 }

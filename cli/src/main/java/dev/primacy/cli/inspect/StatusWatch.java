@@ -25,7 +25,7 @@ record StatusWatch(CommandContext context, Format format, TerminalCapabilities s
     while (!Thread.currentThread().isInterrupted()) {
       try {
         StatusResponse status = question.get();
-        show(format.event(status, () -> StatusText.of(status, style)));
+        show(format.event(status, () -> StatusText.of(status, style, context.isTerminal())));
       } catch (CommandFailure e) {
         if (isFirst && e.exit() != Exit.NO_MANAGER) {
           throw e; // probably a wrong name. Later, it is a manager that has just started

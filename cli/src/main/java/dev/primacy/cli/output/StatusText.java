@@ -47,8 +47,18 @@ public final class StatusText {
   }
 
   public static List<String> of(StatusResponse status, TerminalCapabilities style) {
+    return of(status, style, false);
+  }
+
+  /**
+   * @param isForScreen whether to shorten a long table of clusters, so that its top stays in sight
+   */
+  public static List<String> of(
+      StatusResponse status, TerminalCapabilities style, boolean isForScreen) {
     StatusText text = new StatusText(style);
-    if (status.getClustersCount() == 0 && !ManagersText.lacksLeader(status)) {
+    if (status.getSummariesCount() > 0) {
+      text.lines.addAll(ClusterTableText.of(status, style, isForScreen));
+    } else if (status.getClustersCount() == 0 && !ManagersText.lacksLeader(status)) {
       text.lines.add("no cluster yet; to create one: primacy cluster create NAME");
       text.lines.add("");
     }

@@ -16,6 +16,7 @@ import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.OperationMapper;
 import dev.primacy.wire.PauseMapper;
+import dev.primacy.wire.RevocationMapper;
 import dev.primacy.wire.ValueMapper;
 import java.time.Duration;
 import java.util.Optional;
@@ -41,6 +42,7 @@ final class EntryCodec {
       case Change.CreateCluster _, Change.RecoverCluster _ -> 1;
       case Change.InCluster in -> in.command() instanceof ReplicatedCommand.RemoveNode ? 2 : 1;
       case Change.RecordRequest _, Change.DeleteCluster _ -> 2;
+      case Change.RevokeCertificate _ -> 3;
       // A build that does not know this level must stop here, because entries of that level may
       // follow.
       case Change.RaiseFeatureLevel(int level) -> level;
@@ -91,6 +93,8 @@ final class EntryCodec {
                   .addAllGone(gone.stream().map(NodeId::name).toList()));
       case Change.RecordRequest(var request) ->
           builder.setRecordRequest(OperationMapper.write(request));
+      case Change.RevokeCertificate(var revocation) ->
+          builder.setRevokeCertificate(RevocationMapper.write(revocation));
       case Change.RaiseFeatureLevel(var level) ->
           builder.setRaiseFeatureLevel(CommandProto.RaiseFeatureLevel.newBuilder().setLevel(level));
     }
@@ -123,6 +127,8 @@ final class EntryCodec {
               new Change.RaiseFeatureLevel(entry.getRaiseFeatureLevel().getLevel());
           case RECORD_REQUEST ->
               new Change.RecordRequest(OperationMapper.read(entry.getRecordRequest()));
+          case REVOKE_CERTIFICATE ->
+              new Change.RevokeCertificate(RevocationMapper.read(entry.getRevokeCertificate()));
           case CHANGE_NOT_SET -> throw new IllegalArgumentException("unknown kind of entry");
         };
     return new Entry(change, entry.getAtMillis());

@@ -22,6 +22,7 @@ import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.EnumMapping;
 import dev.primacy.wire.OperationMapper;
 import dev.primacy.wire.PauseMapper;
+import dev.primacy.wire.RevocationMapper;
 import dev.primacy.wire.ValueMapper;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -53,6 +54,7 @@ final class StateCodec {
                 .setEpoch(last.epoch().number())
                 .setRevision(last.revision()));
     states.requests().forEach(request -> builder.addRequests(OperationMapper.write(request)));
+    states.revocations().forEach(each -> builder.addRevocations(RevocationMapper.write(each)));
     return builder.build();
   }
 
@@ -75,7 +77,8 @@ final class StateCodec {
         byId,
         deleted,
         states.getFeatureLevel(),
-        states.getRequestsList().stream().map(OperationMapper::read).toList());
+        states.getRequestsList().stream().map(OperationMapper::read).toList(),
+        states.getRevocationsList().stream().map(RevocationMapper::read).toList());
   }
 
   static StateProto.ClusterState write(ClusterState state) {

@@ -18,6 +18,7 @@ import dev.primacy.consensus.storage.RaftDirectory;
 import dev.primacy.consensus.transport.LeaderCrashCheckService;
 import dev.primacy.consensus.transport.RaftPortLimiter;
 import dev.primacy.consensus.transport.RaftPortSecurity;
+import dev.primacy.consensus.transport.RaftRevocationCheck;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.os.FailureText;
 import dev.primacy.tls.TlsFiles;
@@ -172,6 +173,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
               .addTransportFilter(crashDetector)
               .addService(LeaderCrashCheckService.service(crashDetector::answerCheck));
           hooks.interceptors().forEach(services::intercept);
+          tls.ifPresent(own -> services.intercept(new RaftRevocationCheck(own.revoked())));
           return services.intercept(
               new RaftPortSecurity.CallFilter()); // the last one is called first
         });

@@ -16,6 +16,7 @@ import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.RecordedRequest;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.cluster.Revocation;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.FencingEvidence;
@@ -215,6 +216,7 @@ final class ClusterStateMachineTest {
         byId,
         new TreeMap<>(Map.of(new ClusterId("deleted"), last)),
         1,
-        List.of(new RecordedRequest(7, "orders", "alice", "an order", "refused")));
+        List.of(new RecordedRequest(7, "orders", "alice", "an order", "refused")),
+        List.of(new Revocation("operator bob 4F", 8, "alice")));
   }
 }

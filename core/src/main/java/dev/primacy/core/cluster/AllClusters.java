@@ -21,12 +21,14 @@ import java.util.TreeMap;
  * @param deleted for each name, the last cluster that was deleted under it
  * @param featureLevel the level of commands that every manager understands
  * @param requests the latest requests of operators, newest last
+ * @param revocations the certificates that the managers refuse, newest last
  */
 public record AllClusters(
     SortedMap<ClusterId, ClusterState> byId,
     SortedMap<ClusterId, Tombstone> deleted,
     int featureLevel,
-    List<RecordedRequest> requests) {
+    List<RecordedRequest> requests,
+    List<Revocation> revocations) {
 
   /** The level of this build. Raise it with each kind of entry that older builds do not know. */
   public static final int NEWEST_LEVEL = 3;
@@ -38,8 +40,18 @@ public record AllClusters(
 
   public AllClusters {
     requests = List.copyOf(requests);
+    revocations = List.copyOf(revocations);
     deleted = Collections.unmodifiableSortedMap(new TreeMap<>(deleted));
     byId = Collections.unmodifiableSortedMap(new TreeMap<>(byId));
+  }
+
+  /** A state in which no certificate is revoked. */
+  public AllClusters(
+      SortedMap<ClusterId, ClusterState> byId,
+      SortedMap<ClusterId, Tombstone> deleted,
+      int featureLevel,
+      List<RecordedRequest> requests) {
+    this(byId, deleted, featureLevel, requests, List.of());
   }
 
   public Optional<ClusterState> find(ClusterId id) {
@@ -121,11 +133,22 @@ public record AllClusters(
             : done(with(change.record().recovered(change, index, entry.atMillis())));
       }
       case RaiseFeatureLevel(int level) ->
-          done(new AllClusters(byId, deleted, Math.max(level, featureLevel), requests));
+          done(
+              new AllClusters(byId, deleted, Math.max(level, featureLevel), requests, revocations));
       // A manager repeats the entry if its result is unknown.
       case Entry.Change.RecordRequest(RecordedRequest request) ->
           done(requests.contains(request) ? this : with(request));
+      case Entry.Change.RevokeCertificate(Revocation revocation) -> revoke(revocation);
     };
+  }
+
+  private Applied revoke(Revocation revocation) {
+    if (revocations.stream().anyMatch(old -> old.certificate().equals(revocation.certificate()))) {
+      return new Applied(this, Outcome.EXISTS);
+    }
+    List<Revocation> next = new ArrayList<>(revocations);
+    next.add(revocation);
+    return done(new AllClusters(byId, deleted, featureLevel, requests, next));
   }
 
   private ClusterState created(
@@ -145,7 +168,7 @@ public record AllClusters(
     }
     TreeMap<ClusterId, Tombstone> tombstones = new TreeMap<>(deleted);
     tombstones.put(id, new Tombstone(state.generation(), state.epoch(), state.revision()));
-    return done(new AllClusters(remaining, tombstones, featureLevel, requests));
+    return done(new AllClusters(remaining, tombstones, featureLevel, requests, revocations));
   }
 
   private static Applied done(AllClusters states) {
@@ -155,7 +178,7 @@ public record AllClusters(
   private AllClusters with(ClusterState state) {
     TreeMap<ClusterId, ClusterState> next = new TreeMap<>(byId);
     next.put(state.id(), state);
-    return new AllClusters(next, deleted, featureLevel, requests);
+    return new AllClusters(next, deleted, featureLevel, requests, revocations);
   }
 
   private AllClusters with(RecordedRequest request) {
@@ -164,6 +187,6 @@ public record AllClusters(
     if (next.size() > REQUESTS_KEPT) {
       next.removeFirst();
     }
-    return new AllClusters(byId, deleted, featureLevel, next);
+    return new AllClusters(byId, deleted, featureLevel, next, revocations);
   }
 }

@@ -58,6 +58,9 @@ public record Entry(Change change, long atMillis) {
     /** Records a request of an operator, after it was accepted or refused. */
     record RecordRequest(RecordedRequest request) implements Change {}
 
+    /** Makes the managers refuse a certificate, for good. */
+    record RevokeCertificate(Revocation revocation) implements Change {}
+
     /** Records that every manager understands the commands up to this level. */
     record RaiseFeatureLevel(int level) implements Change {}
   }

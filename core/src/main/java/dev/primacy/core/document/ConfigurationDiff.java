@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /** What differs between two configurations, and what that puts at risk. */
 public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguration after) {
 
-  private static final String HIDDEN = "(hidden)";
+  static final String HIDDEN = "(hidden)";
   // Nothing is known about the parameters of extensions, which have a dot in their names.
   private static final Pattern MAY_HOLD_SECRET =
       Pattern.compile("parameters\\..*(command|conninfo|\\.).*|.*command");
@@ -34,7 +34,8 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
     return String.join("; ", describe(ConfigurationDiff::withoutSecret));
   }
 
-  static String withoutSecret(String key, String value) {
+  /** Returns the value of a key without anything that may be a password. */
+  public static String withoutSecret(String key, String value) {
     if (key.equals(HBA)) {
       return LOGIN_OPTIONS.matcher(value).replaceFirst("$1" + HIDDEN);
     }

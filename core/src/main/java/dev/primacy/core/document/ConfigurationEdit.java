@@ -139,6 +139,10 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
     if (setting.values().stream().anyMatch(UNPRINTABLE.asPredicate())) {
       return Optional.of("contains a line break or an unprintable character; remove it");
     }
+    if (setting.values().stream().anyMatch(value -> value.endsWith(ConfigurationDiff.HIDDEN))) {
+      return Optional.of(
+          "is hidden, as a read-only certificate or the history shows it; write the real value");
+    }
     if (ConfigurationKeys.hasLines(setting.key())) {
       return setting.values().stream()
           .flatMap(line -> lineMistake(setting.key(), line).stream())

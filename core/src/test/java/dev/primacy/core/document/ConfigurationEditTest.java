@@ -51,6 +51,7 @@ final class ConfigurationEditTest {
           backup.restore_command=cp %f %%p   | and %p for where to put it
           backup.verify_command=restore      | needs %d
           clone.command=restore              | needs %d
+          parameters.archive_command=(hidden) | write the real value
           clone.max_rate=100                 | from 32kB to 1GB
           ident=map root                     | is too short
           initdb.auth=trust                  | there is no such key

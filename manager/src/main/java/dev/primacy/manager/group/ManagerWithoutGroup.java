@@ -107,7 +107,8 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
             own.api(),
             "api",
             () ->
-                ApiPort.server(settings, _ -> {}) // without a group, there is no history
+                // Without a group, there is no history.
+                ApiPort.server(settings, _ -> {}, (_, _) -> {})
                     .addService(this)
                     .addService(new Operators())
                     .addService(new Agents())

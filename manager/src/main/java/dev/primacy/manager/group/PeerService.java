@@ -95,7 +95,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
 
   @Override
   public void forward(ForwardRequest request, StreamObserver<ForwardResponse> answer) {
-    RequestRouter.answer(answer, () -> router.forwarded(request));
+    RequestRouter.answer(answer, () -> router.forwarded(request, tls));
   }
 
   @Override

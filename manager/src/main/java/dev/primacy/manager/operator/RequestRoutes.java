@@ -30,6 +30,7 @@ import static dev.primacy.api.v1.RecoveryServiceGrpc.getRemoveManagerMethod;
 import static dev.primacy.api.v1.RecoveryServiceGrpc.getReplaceManagerMethod;
 
 import dev.primacy.api.v1.AuditServiceGrpc;
+import dev.primacy.api.v1.CertificateServiceGrpc;
 import dev.primacy.api.v1.HandoverServiceGrpc;
 import dev.primacy.api.v1.OperatorServiceGrpc;
 import dev.primacy.api.v1.RecordResponse;
@@ -49,6 +50,7 @@ import dev.primacy.manager.pause.PauseHandler;
 import dev.primacy.manager.pause.ResumeHandler;
 import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.manager.revocation.RevocationHandler;
 import dev.primacy.manager.rpc.RequestRouter;
 import dev.primacy.wire.OperationMapper;
 import io.grpc.BindableService;
@@ -64,7 +66,8 @@ public record RequestRoutes(
     AgentStreams agents,
     PoolerStreams poolers,
     StatusQueries queries,
-    LeaveGroupHandler leaveGroup) {
+    LeaveGroupHandler leaveGroup,
+    RevocationHandler revocations) {
 
   /** Adds all handlers to the router, and returns the services that it then serves. */
   public List<BindableService> addTo(RequestRouter router) {
@@ -74,6 +77,7 @@ public record RequestRoutes(
             OperatorServiceGrpc.getServiceDescriptor(),
             HandoverServiceGrpc.getServiceDescriptor(),
             RecoveryServiceGrpc.getServiceDescriptor(),
+            CertificateServiceGrpc.getServiceDescriptor(),
             AuditServiceGrpc.getServiceDescriptor())
         .map(router::service)
         .toList();
@@ -119,6 +123,8 @@ public record RequestRoutes(
     router.add(getRemoveManagerMethod(), changes::remove);
     router.add(getLeaveGroupMethod(), leaveGroup::handle);
     router.add(getRecoverClusterMethod(), recovery::handle);
+    router.add(CertificateServiceGrpc.getRevokeCertificateMethod(), revocations::revoke);
+    router.add(CertificateServiceGrpc.getListCertificatesMethod(), _ -> revocations.list());
     router.add(getRecordMethod(), this::addToHistory);
   }
 

@@ -29,7 +29,7 @@ import dev.primacy.manager.group.ManagerStatusMapper;
 import dev.primacy.manager.operator.PreflightWarnings.Inspected;
 import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.manager.rpc.CallerCheck;
-import dev.primacy.tls.CertificateRole;
+import dev.primacy.tls.CertificateLimits;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.ClusterStatusMapper;
 import dev.primacy.wire.NodeStatusMapper;
@@ -52,21 +52,25 @@ public record StatusQueries(
     PeerManagers peers,
     AgentStreams agents,
     PoolerStreams poolers,
-    FenceTests fenceTests) {
+    FenceTests fenceTests,
+    ClusterSummaries summaries) {
 
   StatusResponse status(StatusRequest request) {
     if (request.getManagersOnly()) {
       return managers().build();
     }
-    return request.getInspect()
-        ? inspectedStatus(request.getCluster())
-        : status(request.getCluster());
+    StatusResponse all = status(request.getCluster(), CallerCheck.limits());
+    StatusResponse status = request.getInspect() ? inspected(all, request.getCluster()) : all;
+    return request.getSummarize() ? summaries.of(status) : status;
   }
 
-  /** Returns the state of the managers and of one cluster, or of all if the name is empty. */
-  public StatusResponse status(String cluster) {
+  /**
+   * Returns the state of the managers and of one cluster. If the name is empty, it has all clusters
+   * within the limits.
+   */
+  public StatusResponse status(String cluster, CertificateLimits limits) {
     StatusResponse.Builder response = managers();
-    for (Snapshot snapshot : shown(cluster)) {
+    for (Snapshot snapshot : shown(cluster, limits)) {
       ClusterId id = snapshot.view().state().id();
       ClusterStatus.Builder shown =
           ClusterStatusMapper.of(snapshot.view(), snapshot.waiting(), agents.details(id))
@@ -94,21 +98,20 @@ public record StatusQueries(
   }
 
   /**
-   * An agent's request always names its cluster. It sees the managers even if they lack that one.
+   * The request of a certificate for a single cluster always names it. Such a caller sees the
+   * managers even if they lack that cluster.
    */
-  private List<Snapshot> shown(String cluster) {
-    boolean isAgent =
-        CallerCheck.caller().filter(caller -> caller.role() == CertificateRole.AGENT).isPresent();
-    return cluster.isEmpty() || isAgent
+  private List<Snapshot> shown(String cluster, CertificateLimits limits) {
+    return cluster.isEmpty() || limits.clusters().size() == 1
         ? clusters.snapshots().values().stream()
-            .filter(each -> cluster.isEmpty() || each.view().state().id().name().equals(cluster))
+            .filter(each -> limits.reaches(each.view().state().id().name()))
             .toList()
         : List.of(clusters.snapshot(cluster));
   }
 
   /** Also asks the agents what applications would lack on another primary, all clusters at once. */
-  private StatusResponse inspectedStatus(String cluster) {
-    StatusResponse.Builder response = status(cluster).toBuilder();
+  private StatusResponse inspected(StatusResponse status, String cluster) {
+    StatusResponse.Builder response = status.toBuilder();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var found =
           response.getClustersList().stream()

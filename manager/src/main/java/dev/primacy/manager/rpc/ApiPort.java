@@ -7,6 +7,7 @@ import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.core.id.Address;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.topology.TopologyPublisher;
+import dev.primacy.tls.CallerIdentity;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -23,6 +24,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -51,13 +53,24 @@ public final class ApiPort {
   private ApiPort() {}
 
   public static NettyServerBuilder server(
-      ManagerSettings settings, Consumer<RequestRecord> history) {
+      ManagerSettings settings,
+      Consumer<RequestRecord> history,
+      BiConsumer<CallerIdentity, String> onCall) {
     Address address = settings.self().api();
-    return server(new InetSocketAddress(address.host(), address.port()), settings.tls(), history);
+    return server(
+        new InetSocketAddress(address.host(), address.port()), settings.tls(), history, onCall);
   }
 
   public static NettyServerBuilder server(
       InetSocketAddress address, Optional<TlsFiles> tls, Consumer<RequestRecord> history) {
+    return server(address, tls, history, (_, _) -> {});
+  }
+
+  private static NettyServerBuilder server(
+      InetSocketAddress address,
+      Optional<TlsFiles> tls,
+      Consumer<RequestRecord> history,
+      BiConsumer<CallerIdentity, String> onCall) {
     NettyServerBuilder builder =
         new ApiPortLimiter(TopologyPublisher.MAX_SUBSCRIBERS, LONGEST_SILENCE)
             .addTo(NettyServerBuilder.forAddress(address, ConnectionSecurity.ofManager(tls)))
@@ -78,7 +91,9 @@ public final class ApiPort {
             // gRPC runs the last interceptor first.
             .intercept(new RequestAudit(history))
             .intercept(new ControlCharacterFilter());
-    return tls.isPresent() ? builder.intercept(new CallerCheck()) : builder;
+    return tls.isPresent()
+        ? builder.intercept(new CallerCheck(tls.get().revoked(), onCall))
+        : builder;
   }
 
   /**

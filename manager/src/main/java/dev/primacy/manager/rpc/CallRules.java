@@ -1,6 +1,7 @@
 package dev.primacy.manager.rpc;
 
 import com.google.protobuf.DescriptorProtos.MethodOptions;
+import dev.primacy.api.v1.AgentServiceGrpc;
 import dev.primacy.api.v1.Caller;
 import dev.primacy.api.v1.OptionsProto;
 import dev.primacy.tls.CertificateRole;
@@ -21,8 +22,30 @@ import java.util.stream.Stream;
  * @param allowed the roles that may call it; none if the rpc names none
  * @param onLeader whether only the leader serves it
  * @param isAudited whether operators can change something with it
+ * @param scope how it is kept within the clusters to which a certificate is limited
+ * @param readers what a read-only certificate may do with it
  */
-record CallRules(Set<CertificateRole> allowed, boolean onLeader, boolean isAudited) {
+record CallRules(
+    Set<CertificateRole> allowed,
+    boolean onLeader,
+    boolean isAudited,
+    Scope scope,
+    Readers readers) {
+
+  enum Scope {
+    /** It concerns the managers, or does not say what it concerns. */
+    ALL_CLUSTERS,
+    /** Each request names the cluster that it concerns. */
+    NAMED_CLUSTER,
+    /** It concerns no cluster, or it is an agent's stream, which is bound to a single node. */
+    UNCHECKED
+  }
+
+  enum Readers {
+    NEVER,
+    DRY_RUN,
+    ALWAYS
+  }
 
   // These services come with gRPC, so they cannot have our options.
   private static final Map<String, Set<CertificateRole>> STANDARD_SERVICES =
@@ -33,20 +56,28 @@ record CallRules(Set<CertificateRole> allowed, boolean onLeader, boolean isAudit
   static CallRules of(MethodDescriptor<?, ?> method) {
     Set<CertificateRole> standard = STANDARD_SERVICES.get(String.valueOf(method.getServiceName()));
     if (standard != null) {
-      return new CallRules(standard, false, false);
+      return new CallRules(standard, false, false, Scope.UNCHECKED, Readers.ALWAYS);
     }
     MethodOptions options =
         method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema
             ? schema.getMethodDescriptor().getOptions()
             : MethodOptions.getDefaultInstance();
     List<Caller> callers = options.getExtension(OptionsProto.allow);
+    boolean onlyReads =
+        options.getIdempotencyLevel() == MethodOptions.IdempotencyLevel.NO_SIDE_EFFECTS;
+    Scope scope =
+        options.getExtension(OptionsProto.withinCluster) ? Scope.NAMED_CLUSTER : Scope.ALL_CLUSTERS;
+    Readers readers = onlyReads ? Readers.ALWAYS : Readers.DRY_RUN;
     return new CallRules(
         Stream.of(CertificateRole.values())
             .filter(role -> callers.contains(caller(role)))
             .collect(Collectors.toUnmodifiableSet()),
         options.getExtension(OptionsProto.onLeader),
-        callers.contains(Caller.CALLER_OPERATOR)
-            && options.getIdempotencyLevel() != MethodOptions.IdempotencyLevel.NO_SIDE_EFFECTS);
+        callers.contains(Caller.CALLER_OPERATOR) && !onlyReads,
+        method.getFullMethodName().equals(AgentServiceGrpc.getConnectMethod().getFullMethodName())
+            ? Scope.UNCHECKED
+            : scope,
+        options.getExtension(OptionsProto.forReaders) ? readers : Readers.NEVER);
   }
 
   private static Caller caller(CertificateRole role) {

@@ -39,7 +39,7 @@ final class RequestAudit implements ServerInterceptor {
   private static final Logger LOGGER = LoggerFactory.getLogger(RequestAudit.class);
   private static final int LONGEST_TEXT = 2000;
   private static final Set<String> UNRECORDED =
-      Set.of("cluster", "requested_by", "incarnation", "if_version");
+      Set.of("cluster", "requested_by", "own_certificate", "incarnation", "if_version");
   private static final String UNKNOWN = "outcome unknown: ";
 
   private final Consumer<RequestRecord> history;
@@ -84,8 +84,12 @@ final class RequestAudit implements ServerInterceptor {
     AuditedCall(ServerCall<Q, A> call) {
       super(call);
       String caller = CallerCheck.caller().map(Object::toString).orElse("somebody");
+      String serial =
+          CallerCheck.identity()
+              .map(known -> ", serial " + known.certificate().serial())
+              .orElse("");
       record
-          .setBy(caller + " at " + CallerCheck.host(call))
+          .setBy(caller + " at " + CallerCheck.host(call) + serial)
           .setAtMillis(WallClock.millis())
           .setAnswer(UNKNOWN + "the manager failed before it answered");
     }
@@ -116,7 +120,11 @@ final class RequestAudit implements ServerInterceptor {
             found.filter(refusal -> refusal.reason() == Refusal.Reason.TOO_EARLY).isEmpty();
         boolean isRefused =
             found.filter(refusal -> refusal.reason() != Refusal.Reason.OUTCOME_UNKNOWN).isPresent();
-        record.setAnswer(brief((isRefused ? "refused: " : UNKNOWN) + status.getDescription()));
+        // That refusal lists the other clusters, which a later owner of this name may not see.
+        boolean isUnknown =
+            found.filter(refusal -> refusal.reason() == Refusal.Reason.UNKNOWN_CLUSTER).isPresent();
+        String why = isUnknown ? "the managers know no such cluster" : status.getDescription();
+        record.setAnswer(brief((isRefused ? "refused: " : UNKNOWN) + why));
       }
       super.close(status, trailers);
     }

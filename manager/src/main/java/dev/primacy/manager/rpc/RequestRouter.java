@@ -10,6 +10,8 @@ import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.tls.CertificateId;
+import dev.primacy.tls.TlsFiles;
 import io.grpc.BindableService;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
@@ -89,8 +91,16 @@ public final class RequestRouter {
   /**
    * Serves a request that another manager has forwarded. It is never forwarded again: two managers
    * that each take the other for the leader would repeat that forever.
+   *
+   * @param tls this manager's certificate, with those that it refuses
    */
-  public ForwardResponse forwarded(ForwardRequest request) {
+  public ForwardResponse forwarded(ForwardRequest request, Optional<TlsFiles> tls) {
+    if (tls.isPresent() && !request.getCaller().isEmpty()) {
+      CertificateId caller = CertificateId.parse(request.getCaller());
+      if (tls.get().revoked().contains(caller)) {
+        throw GuardedCall.revoked(caller).toException();
+      }
+    }
     Route<?, ?> route = routes.get(request.getMethod());
     if (route == null || !CallRules.of(route.method()).onLeader()) {
       throw Refusal.of(
@@ -133,6 +143,8 @@ public final class RequestRouter {
         ForwardRequest.newBuilder()
             .setMethod(method.getFullMethodName())
             .setRequest(request.toByteString())
+            .setCaller(
+                CallerCheck.identity().map(known -> known.certificate().toString()).orElse(""))
             .build();
     try {
       return method.parseResponse(peers.forward(leader, wrapped).getResponse().newInput());

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.AgentServiceGrpc;
 import dev.primacy.api.v1.AuditServiceGrpc;
+import dev.primacy.api.v1.CertificateServiceGrpc;
 import dev.primacy.api.v1.HandOverRequest;
 import dev.primacy.api.v1.HandOverResponse;
 import dev.primacy.api.v1.HandoverServiceGrpc;
@@ -46,6 +47,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
@@ -66,7 +68,7 @@ class CallerCheckTest {
   private static final Logger GRPC = Logger.getLogger("io.grpc");
 
   /** It serves nothing, so a call that is allowed ends with another error than a refused one. */
-  private static final List<BindableService> SERVICES =
+  static final List<BindableService> SERVICES =
       List.of(
           new AgentServiceGrpc.AgentServiceImplBase() {},
           new HandoverServiceGrpc.HandoverServiceImplBase() {
@@ -96,6 +98,7 @@ class CallerCheckTest {
               answer.onCompleted();
             }
           },
+          new CertificateServiceGrpc.CertificateServiceImplBase() {},
           new RecoveryServiceGrpc.RecoveryServiceImplBase() {},
           new TopologyServiceGrpc.TopologyServiceImplBase() {},
           new HealthStatusManager().getHealthService(),
@@ -213,7 +216,7 @@ class CallerCheckTest {
     assertThat(agent.history(request.setCluster("orders").build()).getCluster())
         .isEqualTo("orders");
     assertThatThrownBy(() -> agent.history(request.setCluster("wages").build()))
-        .hasMessageContaining("reads only the cluster orders");
+        .hasMessageContaining("reaches only the cluster orders");
     assertThatThrownBy(() -> agent.switchover(SwitchoverRequest.getDefaultInstance()))
         .hasMessageContaining("needs an operator's certificate");
   }
@@ -223,7 +226,10 @@ class CallerCheckTest {
     var undeclared =
         OperatorServiceGrpc.getStatusMethod().toBuilder().setSchemaDescriptor(null).build();
 
-    assertThat(CallRules.of(undeclared).allowed()).isEmpty();
+    assertThat(CallRules.of(undeclared))
+        .isEqualTo(
+            new CallRules(
+                Set.of(), false, false, CallRules.Scope.ALL_CLUSTERS, CallRules.Readers.NEVER));
   }
 
   @Test
@@ -253,7 +259,7 @@ class CallerCheckTest {
     for (CertificateRole role : CertificateRole.values()) {
       table.append(" ").append(role.word()).append(" |");
     }
-    table.append("\n| --- | --- | --- | --- | --- |\n");
+    table.append(" limited to clusters | read-only |\n|").append(" --- |".repeat(7)).append("\n");
     for (BindableService service : SERVICES) {
       for (MethodDescriptor<?, ?> method : methods(service.bindService())) {
         table.append("| `").append(method.getFullMethodName()).append("` |");
@@ -261,7 +267,15 @@ class CallerCheckTest {
           boolean allowed = CallRules.of(method).allowed().contains(role);
           table.append(allowed ? " yes |" : " |");
         }
-        table.append("\n");
+        CallRules rules = CallRules.of(method);
+        boolean isOpen = rules.allowed().stream().anyMatch(CertificateRole::canBeLimited);
+        table.append(isOpen && rules.scope() != CallRules.Scope.ALL_CLUSTERS ? " yes |" : " |");
+        table.append(
+            switch (rules.readers()) {
+              case NEVER -> " |\n";
+              case DRY_RUN -> " dry run |\n";
+              case ALWAYS -> " yes |\n";
+            });
       }
     }
     return table.toString();

@@ -16,14 +16,17 @@ import dev.primacy.api.v1.TestFencesResponse;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.Member;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.control.FakeLog;
 import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.control.UnknownClusterRefusal;
 import dev.primacy.manager.group.PeerService;
 import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.tls.CertificateHolder;
+import dev.primacy.tls.CertificateId;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TestCa;
 import dev.primacy.tls.TlsFiles;
@@ -37,7 +40,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -66,6 +71,7 @@ final class RequestRouterTest {
   private final BlockingQueue<RequestRecord> audit = new LinkedBlockingQueue<>();
   private final AtomicInteger runs = new AtomicInteger();
   private final List<Runnable> cleanUps = new ArrayList<>();
+  private final Map<ManagerId, TlsFiles> certificates = new HashMap<>();
   private volatile LogStatus leadersView = status(LogStatus.Role.LEADER, LEADER);
   private volatile Runnable inHandler = () -> {};
   private Server leader;
@@ -101,7 +107,7 @@ final class RequestRouterTest {
   }
 
   @Test
-  void theLeaderServesTheRequestUnderTheOperatorsName() throws InterruptedException {
+  void theLeaderServesTheRequestUnderTheOperatorsName() throws InterruptedException, IOException {
     assertThat(switchover().getFrom()).isEqualTo("m2 for ada at 127.0.0.1");
 
     assertThat(audited())
@@ -111,8 +117,35 @@ final class RequestRouterTest {
             RequestRecord::getRequest,
             RequestRecord::getAnswer)
         .containsExactly(
-            "operator ada at 127.0.0.1", "orders", "switchover, to b", "begun as operation 7");
+            "operator ada at 127.0.0.1, serial " + ada().serial(),
+            "orders",
+            "switchover, to b",
+            "begun as operation 7");
     assertThat(audit).isEmpty();
+  }
+
+  private static CertificateId ada() throws IOException {
+    return TestCa.id(tls(CertificateRole.OPERATOR).orElseThrow());
+  }
+
+  @Test
+  void theLeaderRefusesACertificateWhoseRevocationHasNotReachedTheFollower()
+      throws InterruptedException, IOException {
+    Objects.requireNonNull(certificates.get(LEADER)).revoked().add(ada());
+
+    assertEnds(Reason.REVOKED, "refused: the certificate");
+    assertThat(runs).hasValue(0);
+  }
+
+  @Test
+  void theHistoryOfANameListsNoOtherCluster() throws InterruptedException {
+    inHandler =
+        () -> {
+          throw UnknownClusterRefusal.named("orders", List.of(new ClusterId("wages")))
+              .toException();
+        };
+
+    assertEnds(Reason.UNKNOWN_CLUSTER, "refused: the managers know no such cluster");
   }
 
   @Test
@@ -181,6 +214,7 @@ final class RequestRouterTest {
             .map(each -> new ManagerSettings.Peer(each, other, other, other))
             .toList();
     var settings = new ManagerSettings(id, directory, all, tls(CertificateRole.MANAGER));
+    certificates.put(id, settings.tls().orElseThrow());
     var peers = new PeerManagers(settings);
     var router = new RequestRouter(id, group, peers);
     var method = OperatorServiceGrpc.getSwitchoverMethod();

@@ -215,6 +215,15 @@ class ApplicationsIT {
             cluster.primary() + " is primary",
             "The primary %s failed".formatted(old),
             "was chosen");
+        assertThat(Run.of(cluster, "cluster", "create", "wages").exit()).isZero();
+        try {
+          browser.awaitText("2 clusters");
+          assertThat(browser.evaluate("document.querySelector('#clusters a').search"))
+              .isEqualTo("\"?wages\"");
+          assertThat(browser.evaluate("document.documentElement.scrollWidth")).isEqualTo("360");
+        } finally {
+          assertThat(Run.of(cluster, "cluster", "delete", "wages", "--yes").exit()).isZero();
+        }
         browser.open(URI.create(address).resolve("/state").toString());
         browser.awaitText("404");
       }

@@ -29,6 +29,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.UserPrincipal;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -212,8 +213,155 @@ class TlsIT {
         .atMost(RealCluster.SOON)
         .untilAsserted(() ->
             assertThat(String.join("\n", Run.of(cluster, "history").out()))
-                .containsPattern("operator local at 127.0.0.1 +create cluster.* created")
+                .containsPattern(
+                    "operator local at 127.0.0.1, serial \\w+ +create cluster.* created")
                 .containsPattern("remove node, node n. +refused: .* it is the primary"));
+  }
+
+  @Test
+  void anOwnerSeesOneClusterUntilItsCertificateIsRevoked(@TempDir Path own) throws Exception {
+    LocalCluster cluster = CLUSTER.cluster();
+    var _ = CLUSTER.awaitSteady();
+    TlsFiles owner = issue(own, "operator", "ada", "--clusters=wages");
+    SSLContext tls = owner.context(EnumSet.of(CertificateRole.MANAGER, CertificateRole.AGENT));
+    Address manager = cluster.plan().managers().getFirst().http();
+    assertThat(runAs(own, "cluster create wages").exit()).isZero();
+    try {
+      await()
+          .atMost(RealCluster.SOON)
+          .untilAsserted(() -> {
+            assertThat(printed(Run.of(cluster, "status")))
+                .containsPattern("\nwages +fail .*\ndemo +work ");
+            assertThat(get(manager, "/state?demo", tls)).contains("wages").doesNotContain("demo");
+          });
+      for (String command :
+          List.of("status", "status -o json", "check", "topology -o json", "history")) {
+        assertThat(printed(runAs(own, command)))
+            .as(command)
+            .contains("wages")
+            .doesNotContain("demo");
+      }
+      assertThat(runAs(own, "pause demo").sentence()).contains("reaches only the cluster wages");
+      assertThat(get(manager, "/metrics", tls))
+          .contains("cluster=\"wages\"", "primacy_manager_role")
+          .doesNotContain("demo");
+      assertThat(get(cluster.plan().nodes().getFirst().http(), "/metrics", tls)).startsWith("403");
+    } finally {
+      assertThat(Run.of(cluster, "cluster", "delete", "wages", "--yes").exit()).isZero();
+    }
+
+    String serial = owner.serials().getFirst();
+    assertThat(printed(Run.of(cluster, "history", "wages")))
+        .contains("ada at 127.0.0.1, serial " + serial);
+    assertThat(revoke("operator", "ada", serial).exit()).isZero();
+    assertThat(printed(Run.of(cluster, "cert", "list")))
+        .containsPattern("operator ada " + serial + " .* local at");
+    for (var each : cluster.plan().managers()) {
+      await()
+          .atMost(RealCluster.SOON)
+          .until(() -> get(each.http(), "/state", tls).startsWith("403"));
+      assertThat(runAs(own, "status --managers " + each.api()).sentence()).contains("is revoked");
+    }
+    var restarted = cluster.plan().managers().getLast();
+    cluster.killManager(restarted.id());
+    cluster.startManager(restarted.id());
+    cluster.awaitManagers(RealCluster.RECOVERY_TIMEOUT);
+    assertThat(runAs(own, "status --managers " + restarted.api()).sentence())
+        .contains("is revoked");
+  }
+
+  @Test
+  void aReaderChecksAndTriesButChangesNothing(@TempDir Path own) throws Exception {
+    var _ = CLUSTER.awaitSteady();
+    var _ = issue(own, "operator", "bob", "--read-only");
+    assertThat(printed(runAs(own, "check"))).contains("is primary, and commits work");
+    await()
+        .atMost(RealCluster.SOON)
+        .pollInterval(Duration.ofSeconds(1))
+        .untilAsserted(() -> assertThat(runAs(own, "switchover --dry-run").exit()).isZero());
+    assertThat(runAs(own, "config show").exit()).isZero();
+    assertThat(runAs(own, "pause").sentence()).contains("is read-only");
+  }
+
+  @Test
+  void aRevocationLocksOutAStandbyOrAFormerManagerButNobodyWhoIsNeeded(@TempDir Path own)
+      throws Exception {
+    LocalCluster cluster = CLUSTER.cluster();
+    var _ = CLUSTER.awaitSteady();
+    Path files = cluster.plan().tls();
+    for (String needed :
+        List.of("operator-local", "manager-m2", "agent-demo." + cluster.primary())) {
+      assertThat(revoke(files.resolve(needed + ".pem").toString()).sentence())
+          .contains("nothing was revoked");
+    }
+
+    TlsFiles former = issue(own, "manager", "m9", "--days=1");
+    int raft = cluster.plan().managers().getFirst().raft().port();
+    assertThat(isAccepted(former, raft)).isTrue();
+    assertThat(revoke(own.resolve("manager-m9.pem").toString()).exit()).isZero();
+    await().atMost(RealCluster.SOON).until(() -> !isAccepted(former, raft));
+
+    NodeId standby = CLUSTER.testbed().standby(_ -> true);
+    Path file = files.resolve("agent-demo." + standby + ".pem");
+    UserPrincipal user = Files.getOwner(file);
+    assertThat(revoke(file.toString()).exit()).isZero();
+    try {
+      await()
+          .atMost(RealCluster.SOON)
+          .untilAsserted(() ->
+              assertThat(printed(Run.of(cluster, "status")))
+                  .containsPattern(standby + " .* silent"));
+    } finally {
+      // The running agent must take the new certificate by itself.
+      Path issuing = Files.createDirectory(own.resolve("ca"));
+      Files.copy(files.resolve(PrivateCa.FILE), issuing.resolve(PrivateCa.FILE));
+      CertificateHolder holder = open(files, file).holder();
+      Path next = PrivateCa.open(issuing).issue(holder, PrivateCa.open(files).hostsOf(holder), 365);
+      Path beside = Files.move(next, files.resolve("next"));
+      Files.move(Files.setOwner(beside, user), file, StandardCopyOption.ATOMIC_MOVE);
+    }
+    var _ = CLUSTER.awaitSteady();
+  }
+
+  private static TlsFiles issue(Path own, String role, String name, String option)
+      throws IOException {
+    Path files = CLUSTER.cluster().plan().tls();
+    Run issued =
+        Run.of(CLUSTER.cluster(), "cert", "issue", role, name, option, "--dir", files.toString());
+    assertThat(issued.exit()).as(issued.sentence()).isZero();
+    Files.copy(files.resolve(TlsFiles.ROOTS), own.resolve(TlsFiles.ROOTS));
+    String file = role + "-" + name + ".pem";
+    return TlsFiles.open(Files.move(files.resolve(file), own.resolve(file)), System.out::println);
+  }
+
+  private static Run runAs(Path certificates, String command) {
+    return Run.inBackground(
+            CLUSTER.cluster(),
+            Map.of("PRIMACY_CERTIFICATES", certificates.toString()),
+            command.split(" "))
+        .join();
+  }
+
+  private static Run revoke(String... certificate) {
+    return Run.of(
+        CLUSTER.cluster(),
+        Stream.concat(Stream.of("cert", "revoke", "--yes"), Stream.of(certificate))
+            .toArray(String[]::new));
+  }
+
+  private static String printed(Run run) {
+    return String.join("\n", run.out()) + "\n" + run.sentence();
+  }
+
+  /** Returns the status code and the body. */
+  private static String get(Address port, String path, SSLContext tls)
+      throws IOException, InterruptedException {
+    URI page = URI.create("https://localhost:%d%s".formatted(port.port(), path));
+    HttpRequest request = HttpRequest.newBuilder(page).timeout(RealCluster.SOON).build();
+    try (HttpClient client = HttpClient.newBuilder().sslContext(tls).build()) {
+      var answer = client.send(request, BodyHandlers.ofString());
+      return answer.statusCode() + " " + answer.body();
+    }
   }
 
   @Test
@@ -265,11 +413,7 @@ class TlsIT {
 
   private static Page metrics(Address port, SSLContext tls)
       throws IOException, InterruptedException {
-    URI page = URI.create("https://localhost:%d/metrics".formatted(port.port()));
-    HttpRequest request = HttpRequest.newBuilder(page).timeout(RealCluster.SOON).build();
-    try (HttpClient client = HttpClient.newBuilder().sslContext(tls).build()) {
-      return Page.read(client.send(request, BodyHandlers.ofString()).body());
-    }
+    return Page.read(get(port, "/metrics", tls).replaceFirst("^200 ", ""));
   }
 
   /** Their limits are per address, so the cluster does not notice these strangers. */

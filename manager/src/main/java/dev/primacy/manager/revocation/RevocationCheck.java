@@ -1,0 +1,69 @@
+package dev.primacy.manager.revocation;
+
+import dev.primacy.api.v1.CertificateStatus;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.tls.CertificateId;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Says why a certificate cannot be revoked yet. A primary whose agent is refused loses its lease,
+ * and stops. A manager that is refused may cost the group its majority, and then every lease ends.
+ */
+final class RevocationCheck {
+
+  private static final Set<Verdict> FAILED = Set.of(Verdict.CRASHED, Verdict.UNREACHABLE);
+
+  private RevocationCheck() {}
+
+  /**
+   * @param running the certificates of the cluster's agents that are connected now
+   */
+  static Optional<String> ofAgent(
+      CertificateId certificate, ClusterView view, List<CertificateStatus> running) {
+    ClusterState state = view.state();
+    Optional<NodeId> primary =
+        state.primary().filter(node -> certificate.holder().name().equals(state.id() + "/" + node));
+    if (primary.isEmpty()
+        || state.isObserved()
+        || state.isPaused()
+        || FAILED.contains(view.judgement().verdict())
+        || runsWithoutIt(certificate, running)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        ("%1$s is the primary of %2$s, and could stop if the managers refuse its agent. Give the agent a new certificate"
+                + " (primacy cert issue %3$s), restart it, and repeat this command. If you no longer trust the host,"
+                + " first move the primary (primacy switchover %2$s), or pause the cluster")
+            .formatted(primary.get(), state.id(), certificate.holder()));
+  }
+
+  /**
+   * @param members the names of the managers in the group
+   * @param running the certificates of the managers that answer now
+   */
+  static Optional<String> ofManager(
+      CertificateId certificate, List<String> members, List<CertificateStatus> running) {
+    String name = certificate.holder().name();
+    if (!members.contains(name) || runsWithoutIt(certificate, running)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        ("the manager %1$s may still use this certificate, and the group needs its vote. Give it a new one (primacy cert issue"
+                + " manager %1$s), restart it, and repeat this command. If you no longer trust its host, first: primacy managers remove %1$s")
+            .formatted(name));
+  }
+
+  /** Whether the holder has started with another certificate. An older build does not tell. */
+  private static boolean runsWithoutIt(CertificateId certificate, List<CertificateStatus> running) {
+    return running.stream()
+        .anyMatch(each ->
+            each.getHolder().equals(certificate.holder().toString())
+                && each.getSerialsCount() > 0
+                && !each.getSerialsList().contains(certificate.serial()));
+  }
+}

@@ -1,0 +1,192 @@
+package dev.primacy.manager.rpc;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import dev.primacy.api.Refusal;
+import dev.primacy.tls.CallerIdentity;
+import dev.primacy.tls.CertificateId;
+import dev.primacy.tls.CertificateLimits;
+import dev.primacy.tls.CertificateRole;
+import dev.primacy.tls.RevokedCertificates;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * A call whose messages, in both directions, must stay within the limits of the caller's
+ * certificate. After a revocation, the call ends with its next message.
+ */
+final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+
+  private static final String CLUSTER = "cluster";
+
+  private final CallerIdentity caller;
+  private final CertificateLimits limits;
+  private final CallRules rules;
+  private final RevokedCertificates revoked;
+  private final Consumer<String> warnings;
+  // Guarded by this, because a refusal may meet an answer of another thread.
+  private boolean isClosed;
+  private volatile boolean isRefused;
+
+  GuardedCall(
+      ServerCall<Q, A> call,
+      CallerIdentity caller,
+      CallRules rules,
+      RevokedCertificates revoked,
+      Consumer<String> warnings) {
+    super(call);
+    this.caller = caller;
+    this.limits = caller.limits();
+    this.rules = rules;
+    this.revoked = revoked;
+    this.warnings = warnings;
+  }
+
+  /** Returns a listener that passes on only the requests that are allowed. */
+  Listener<Q> guard(Listener<Q> served) {
+    return new SimpleForwardingServerCallListener<>(served) {
+      @Override
+      @SuppressWarnings("unchecked") // a message of the same type
+      public void onMessage(Q message) {
+        if (mayContinue()) {
+          Message request = completed((Message) message);
+          obstacle(request)
+              .ifPresentOrElse(
+                  why -> refuse(CallerCheck.notAllowed(why)), () -> served.onMessage((Q) request));
+        }
+      }
+
+      // The handler of a single request runs only now, and the caller chooses when that is.
+      @Override
+      public void onHalfClose() {
+        if (mayContinue()) {
+          served.onHalfClose();
+        }
+      }
+
+      // The service has not closed a refused call itself, so it has yet to let go of it.
+      @Override
+      public void onComplete() {
+        if (isRefused) {
+          served.onCancel();
+        } else {
+          served.onComplete();
+        }
+      }
+    };
+  }
+
+  private boolean mayContinue() {
+    if (revoked.contains(caller.certificate())) {
+      refuse(revoked(caller.certificate()));
+      return false;
+    }
+    return !isRefused;
+  }
+
+  /** Puts what the certificate says in place of what the request says, or leaves open. */
+  private Message completed(Message request) {
+    CertificateRole role = caller.holder().role();
+    Message completed = request;
+    if (role == CertificateRole.OPERATOR) {
+      completed =
+          with(completed, "requested_by", caller.holder().name() + " at " + CallerCheck.host(this));
+      completed = with(completed, "own_certificate", caller.certificate().toString());
+    }
+    boolean meansOnlyCluster =
+        rules.scope() == CallRules.Scope.NAMED_CLUSTER
+            && limits.clusters().size() == 1
+            && (role == CertificateRole.AGENT || !rules.isAudited())
+            && cluster(request).isEmpty();
+    return meansOnlyCluster ? with(completed, CLUSTER, limits.clusters().getFirst()) : completed;
+  }
+
+  private Optional<String> obstacle(Message request) {
+    if (rules.scope() != CallRules.Scope.UNCHECKED && !limits.reachesAllClusters()) {
+      String named = cluster(request);
+      if (!(named.isEmpty() ? LimitedAnswers.filtersAnswerTo(request) : limits.reaches(named))) {
+        return Optional.of(
+            "nothing was done: the certificate of %s reaches only %s; for another one, use sudo or --certificates DIR"
+                .formatted(caller.holder(), limits.clustersInWords()));
+      }
+    }
+    if (limits.isReadOnly()
+        && rules.readers() != CallRules.Readers.ALWAYS
+        && !RequestAudit.isDryRun(request)) {
+      return Optional.of(
+          "nothing was done: the certificate of %s is read-only; add --dry-run, or give another one with --certificates DIR"
+              .formatted(caller.holder()));
+    }
+    return Optional.empty();
+  }
+
+  private static String cluster(Message request) {
+    return RequestAudit.field(request, CLUSTER).orElse("").toString();
+  }
+
+  private static Message with(Message request, String name, String value) {
+    FieldDescriptor field = request.getDescriptorForType().findFieldByName(name);
+    return field == null ? request : request.toBuilder().setField(field, value).build();
+  }
+
+  @Override
+  public synchronized void sendHeaders(Metadata headers) {
+    if (!isRefused) {
+      super.sendHeaders(headers);
+    }
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // a message of the same type
+  public synchronized void sendMessage(A answer) {
+    // A single answer may report a change that was made. A refusal would deny that.
+    if (getMethodDescriptor().getType().serverSendsOneMessage() ? !isRefused : mayContinue()) {
+      new LimitedAnswers(limits)
+          .of((Message) answer)
+          .ifPresent(shown -> super.sendMessage((A) shown));
+    }
+  }
+
+  @Override
+  public synchronized void close(Status status, Metadata trailers) {
+    if (!isClosed) {
+      isClosed = true;
+      Optional<Refusal> replaced =
+          status.isOk() || limits.reachesAllClusters()
+              ? Optional.empty()
+              : Refusal.in(status.asRuntimeException(trailers)).map(new LimitedAnswers(limits)::of);
+      replaced.ifPresentOrElse(
+          refusal -> close(delegate(), refusal), () -> super.close(status, trailers));
+    }
+  }
+
+  private synchronized void refuse(Refusal refusal) {
+    if (!isClosed) {
+      isClosed = true;
+      isRefused = true;
+      refuse(delegate(), refusal, warnings);
+    }
+  }
+
+  static void refuse(ServerCall<?, ?> call, Refusal refusal, Consumer<String> warnings) {
+    warnings.accept(
+        "refused a call from %s: %s".formatted(CallerCheck.host(call), refusal.message()));
+    close(call, refusal);
+  }
+
+  private static void close(ServerCall<?, ?> call, Refusal refusal) {
+    StatusRuntimeException end = refusal.toException();
+    Metadata trailers = end.getTrailers();
+    call.close(end.getStatus(), trailers == null ? new Metadata() : trailers);
+  }
+
+  static Refusal revoked(CertificateId certificate) {
+    return Refusal.of(Refusal.Reason.REVOKED, RevokedCertificates.refusal(certificate));
+  }
+}

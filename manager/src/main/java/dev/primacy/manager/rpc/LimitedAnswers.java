@@ -1,0 +1,115 @@
+package dev.primacy.manager.rpc;
+
+import com.google.protobuf.Message;
+import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.CertificateStatus;
+import dev.primacy.api.v1.ConfigurationSetting;
+import dev.primacy.api.v1.GetConfigurationResponse;
+import dev.primacy.api.v1.GetTopologyRequest;
+import dev.primacy.api.v1.GetTopologyResponse;
+import dev.primacy.api.v1.HistoryResponse;
+import dev.primacy.api.v1.StatusRequest;
+import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.api.v1.WatchTopologyRequest;
+import dev.primacy.api.v1.WatchTopologyResponse;
+import dev.primacy.core.document.ConfigurationDiff;
+import dev.primacy.tls.CertificateLimits;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** Removes from the managers' answers what a limited certificate may not see. */
+public record LimitedAnswers(CertificateLimits limits) {
+
+  /** Whether the request may leave its cluster open, because its answer is filtered here. */
+  static boolean filtersAnswerTo(Message request) {
+    return request instanceof StatusRequest
+        || request instanceof GetTopologyRequest
+        || request instanceof WatchTopologyRequest;
+  }
+
+  /** Returns nothing if the whole message is about another cluster. */
+  Optional<Message> of(Message answer) {
+    if (limits.equals(CertificateLimits.NONE)) {
+      return Optional.of(answer);
+    }
+    return switch (answer) {
+      case StatusResponse status -> Optional.of(of(status));
+      case HistoryResponse history -> Optional.of(of(history));
+      case GetTopologyResponse all ->
+          Optional.of(
+              all.toBuilder()
+                  .clearClusters()
+                  .addAllClusters(reached(all.getClustersList(), each -> each.getCluster()))
+                  .build());
+      case WatchTopologyResponse event
+          when event.hasTopology() && !limits.reaches(event.getTopology().getCluster()) ->
+          Optional.empty();
+      case GetConfigurationResponse configuration when limits.isReadOnly() ->
+          Optional.of(withoutSecrets(configuration));
+      default -> Optional.of(answer);
+    };
+  }
+
+  public StatusResponse of(StatusResponse status) {
+    return status.toBuilder()
+        .clearClusters()
+        .addAllClusters(reached(status.getClustersList(), each -> each.getName()))
+        .clearSummaries()
+        .addAllSummaries(reached(status.getSummariesList(), each -> each.getName()))
+        .clearLost()
+        .addAllLost(reached(status.getLostList(), each -> each.getName()))
+        .clearCertificates()
+        .addAllCertificates(
+            status.getCertificatesList().stream()
+                .filter(each -> clusterOf(each).map(limits::reaches).orElse(true))
+                .toList())
+        .build();
+  }
+
+  /** Returns the cluster of an agent's certificate; empty for a manager's. */
+  public static Optional<String> clusterOf(CertificateStatus certificate) {
+    return Optional.of(certificate.getHolder())
+        .filter(holder -> !holder.startsWith("manager "))
+        .map(holder -> holder.replaceFirst("^agent ", "").split("/", 2)[0]);
+  }
+
+  /** The requests about the managers and about certificates belong to no cluster. */
+  private HistoryResponse of(HistoryResponse history) {
+    return history.toBuilder()
+        .clearRequests()
+        .addAllRequests(reached(history.getRequestsList(), each -> each.getCluster()))
+        .build();
+  }
+
+  /** The refusal of an unknown cluster lists the known ones. */
+  Refusal of(Refusal refusal) {
+    String cluster = refusal.details().get("cluster");
+    if (refusal.reason() != Refusal.Reason.UNKNOWN_CLUSTER || cluster == null) {
+      return refusal;
+    }
+    return limits.reaches(cluster)
+        ? Refusal.of(
+                refusal.reason(),
+                "no cluster is named '%1$s'; to create it: primacy cluster create %1$s"
+                    .formatted(cluster))
+            .with("cluster", cluster)
+        : Refusal.of(refusal.reason(), "the list of clusters has changed; subscribe again");
+  }
+
+  private static GetConfigurationResponse withoutSecrets(GetConfigurationResponse configuration) {
+    GetConfigurationResponse.Builder shown = configuration.toBuilder();
+    for (ConfigurationSetting.Builder setting : shown.getSettingsBuilderList()) {
+      List<String> values =
+          setting.getValuesList().stream()
+              .map(value -> ConfigurationDiff.withoutSecret(setting.getKey(), value))
+              .toList();
+      setting.clearValues().addAllValues(values);
+    }
+    return shown.build();
+  }
+
+  private <T> List<T> reached(List<T> all, Function<T, String> cluster) {
+    return all.stream().filter(each -> limits.reaches(cluster.apply(each))).toList();
+  }
+}
