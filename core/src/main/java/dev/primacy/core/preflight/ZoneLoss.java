@@ -1,6 +1,8 @@
 package dev.primacy.core.preflight;
 
+import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Verdict;
@@ -99,10 +101,24 @@ public record ZoneLoss(
           ? Outcome.WRITES_CONTINUE
           : Outcome.NO_MAJORITY;
     }
+    if (fitForRule(view, epoch.primary(), lost) >= rule.required()) {
+      return majority ? Outcome.WRITES_CONTINUE : Outcome.NO_MAJORITY;
+    }
     if (!NodePausePreflight.allowsFallback(view.state())) {
       return Outcome.TOO_FEW_STANDBYS;
     }
     return majority ? Outcome.FALLBACK : Outcome.NO_MAJORITY;
+  }
+
+  /** Counts those that the managers could put into a new rule, such as cascading standbys. */
+  private static long fitForRule(ClusterView view, NodeId primary, List<NodeId> lost) {
+    ClusterState state = view.state();
+    return new ZonePromise(state)
+        .allowed(primary, state.nodes().ids()).stream()
+            .filter(id -> !lost.contains(id) && !state.pauses().names(id))
+            .filter(id ->
+                PrimaryChoiceResult.mayAcknowledge(view, id) && FailoverReadiness.keepsUp(view, id))
+            .count();
   }
 
   private static Outcome withoutPrimary(ClusterView view, List<NodeId> lost) {

@@ -159,6 +159,23 @@ final class ZonePromiseTest {
   }
 
   @Test
+  void aStandbyOutsideTheRuleStandsInForALostZoneIfManagersAreLeft() {
+    ClusterBuilder cluster = cluster("x y z", ON).pendingRule(1, "b").activate().loaded(100);
+    streams(cluster, "c");
+
+    assertThat(
+            ZoneLoss.ofEach(cluster.view(), new ZoneLoss.Managers(3, Texts.words("x y z")))
+                .get(1)
+                .outcome())
+        .isEqualTo(ZoneLoss.Outcome.WRITES_CONTINUE);
+    assertThat(
+            ZoneLoss.ofEach(cluster.view(), new ZoneLoss.Managers(3, Texts.words("x y y")))
+                .get(1)
+                .outcome())
+        .isEqualTo(ZoneLoss.Outcome.NO_MAJORITY);
+  }
+
+  @Test
   void switchingItOnIsRefusedIfWritesWouldStop() {
     assertThat(obstacle(cluster("x x y", ""), ON)).isEmpty();
     assertThat(obstacle(cluster("x - y", ""), ON)).contains("Set agent.tags.zone for b");
