@@ -25,17 +25,27 @@ public record MemoryUsage(long managers, long agents) {
   }
 
   public static MemoryUsage of(LocalCluster cluster) {
-    return new MemoryUsage(largest(cluster.managerPids()), largest(cluster.agentPids()));
+    return of(cluster, "VmRSS:");
   }
 
-  private static long largest(List<Long> pids) {
-    return pids.stream().mapToLong(MemoryUsage::resident).max().orElse(0);
+  /** Returns the most that the running processes have ever needed. */
+  public static MemoryUsage peakOf(LocalCluster cluster) {
+    return of(cluster, "VmHWM:");
   }
 
-  private static long resident(long pid) {
+  private static MemoryUsage of(LocalCluster cluster, String field) {
+    return new MemoryUsage(
+        largest(cluster.managerPids(), field), largest(cluster.agentPids(), field));
+  }
+
+  private static long largest(List<Long> pids, String field) {
+    return pids.stream().mapToLong(pid -> resident(pid, field)).max().orElse(0);
+  }
+
+  private static long resident(long pid, String field) {
     try (Stream<String> lines = Files.lines(Path.of("/proc/" + pid + "/status"))) {
       return lines
-              .filter(line -> line.startsWith("VmRSS:"))
+              .filter(line -> line.startsWith(field))
               .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")))
               .findFirst()
               .orElse(0)

@@ -68,7 +68,7 @@ public final class FleetBench extends OneClusterBench {
       }
     }
     out.println();
-    FleetFigures.table(all).forEach(out::println);
+    FleetFigures.table(all, tls).forEach(out::println);
     if (!all.getLast().holds()) {
       out.println("the logs are in " + testbed.cluster().plan().directory());
     }

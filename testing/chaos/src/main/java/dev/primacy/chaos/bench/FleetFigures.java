@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
  * figure.
  *
  * @param reached how many clusters ran; less than {@code size} if the managers could take no more
- * @param memoryMib the highest resident memory of a manager after any step
+ * @param memoryMib the highest resident memory of a manager so far
  * @param crashGap the real cluster's median write gap when only its primary crashes
  * @param problem why the size does not hold
  */
@@ -36,6 +36,7 @@ record FleetFigures(
   /** The result of freezing a third of the primaries, the real one among them. */
   record Stall(int primaries, Duration realGap, Duration untilAll) {}
 
+  private static final long FULL_PACE = 95;
   private static final String NONE = "–";
 
   boolean holds() {
@@ -43,16 +44,17 @@ record FleetFigures(
   }
 
   /** Returns a Markdown table, and what it means. */
-  static List<String> table(List<FleetFigures> all) {
+  static List<String> table(List<FleetFigures> all, boolean tls) {
     List<String> lines = new ArrayList<>();
     lines.add(
-        "| clusters | managers' CPU | bench's CPU | memory | real gap, crash | primaries frozen"
+        "| clusters | managers' CPU | bench's CPU | pace | memory | real gap, crash | primaries frozen"
             + " | real gap, freeze | until all write | needless failovers |");
-    lines.add("| --- ".repeat(9) + "|");
+    lines.add("| --- ".repeat(10) + "|");
     all.forEach(figures -> lines.add(figures.row()));
     lines.add("");
-    lines.add("CPU is in percent of one core, at rest. Memory is that of the largest manager.");
-    all.forEach(figures -> lines.add(figures.verdict()));
+    lines.add((tls ? "With" : "Without") + " TLS. Memory is the peak of the largest manager.");
+    lines.add("CPU is in percent of one core, and pace is the simulation's speed, both at rest.");
+    all.forEach(figures -> lines.add(figures.verdict(all.getFirst())));
     return lines;
   }
 
@@ -62,6 +64,7 @@ record FleetFigures(
             "| " + reached,
             load.managers().stream().map(p -> p + "%").collect(Collectors.joining(", ")),
             load.bench() + "%",
+            load.pace() + "%",
             memoryMib + " MiB",
             crashGap.map(FleetFigures::seconds).orElse(NONE),
             stall.map(s -> String.valueOf(s.primaries())).orElse(NONE),
@@ -71,13 +74,21 @@ record FleetFigures(
         + " |";
   }
 
-  private String verdict() {
-    return "size "
-        + size
-        + problem.map(why -> " does not hold: " + why).orElse(" holds")
-        + (load.pace() < 100
-            ? "; at rest, the simulation ran at " + load.pace() + "% of its speed"
-            : "");
+  private String verdict(FleetFigures smallest) {
+    String verdict = "size " + size + problem.map(why -> " does not hold: " + why).orElse(" holds");
+    if (isMoreThanTwice(crashGap, smallest.crashGap)
+        || isMoreThanTwice(stall.map(Stall::realGap), smallest.stall.map(Stall::realGap))) {
+      verdict += "; a write gap is more than twice that of size " + smallest.size;
+    }
+    return load.pace() < FULL_PACE
+        ? verdict + "; this machine could not simulate the full load"
+        : verdict;
+  }
+
+  private static boolean isMoreThanTwice(Optional<Duration> gap, Optional<Duration> base) {
+    return gap.isPresent()
+        && base.isPresent()
+        && gap.get().compareTo(base.get().multipliedBy(2)) > 0;
   }
 
   static String seconds(Duration time) {

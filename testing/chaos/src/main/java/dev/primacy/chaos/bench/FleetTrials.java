@@ -264,7 +264,7 @@ final class FleetTrials implements AutoCloseable {
 
   /** Reports the end of a step. If the simulation loses time, the managers see slow hosts. */
   private void say(String what) {
-    memory = memory.orMore(MemoryUsage.of(real));
+    memory = memory.orMore(MemoryUsage.peakOf(real));
     Duration before = lost;
     lost = fleet.lostTime();
     out.printf(
