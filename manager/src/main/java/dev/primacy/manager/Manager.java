@@ -252,8 +252,10 @@ public final class Manager implements AutoCloseable {
   }
 
   private void published(ControlLoop.Snapshot snapshot, OperationCounts operations) {
-    poolers.published(snapshot);
-    topology.published(snapshot);
+    topology.published(snapshot); // first, so that a bug in the others keeps nothing from clients
+    if (!snapshot.isOutdated()) {
+      poolers.published(snapshot);
+    }
     operations.update(snapshot.view().state());
   }
 

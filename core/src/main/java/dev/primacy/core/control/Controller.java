@@ -135,7 +135,7 @@ public final class Controller {
 
   /**
    * Returns a controller that replaces this one after a bug. Like that of a restarted manager, it
-   * has no observations. Like a new leader, it assumes that a lease was granted just now.
+   * has no reports. Like a new leader, it assumes that a lease was granted just now.
    */
   public Controller successor(
       ClusterState committed, SortedMap<NodeId, NodeHighWaterMark> remembered, MonoTime now) {
@@ -143,6 +143,7 @@ public final class Controller {
     next.fences = fences; // so that it knows the commands, and cancels those that run
     next.lead(term, now);
     next.proof.continueAfter(proof);
+    next.observations.keepSampleOf(observations);
     return next;
   }
 

@@ -86,6 +86,11 @@ final class ManagerObservations {
     poolers = pause;
   }
 
+  /** A dead primary sends no new sample, and without one, an asynchronous loss has no limit. */
+  void keepSampleOf(ManagerObservations earlier) {
+    sample = earlier.sample;
+  }
+
   int managers() {
     return managers;
   }

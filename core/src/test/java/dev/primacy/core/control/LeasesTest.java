@@ -124,6 +124,13 @@ final class LeasesTest {
   }
 
   @Test
+  void aSuccessorStillKnowsHowMuchThePrimaryHadWritten() {
+    var _ = report(1000);
+    controller = controller.successor(cluster.state(), new TreeMap<>(), now);
+    assertThat(controller.view(now).lastSampled()).isPresent();
+  }
+
+  @Test
   void nobodyElseIsGrantedOne() {
     on(new ControllerInput.LeadershipGained(7));
     List<ControllerOutput> outputs = new ArrayList<>(proven(reportOf("b")));

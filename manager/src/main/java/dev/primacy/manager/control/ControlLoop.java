@@ -24,7 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.SequencedMap;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -61,12 +61,16 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
    * The state of one cluster after the last input. Any thread may read it.
    *
    * @param fault the exception that its controller threw in the last minutes, if any
+   * @param isOutdated whether the view is an old one, because a bug prevents a new one
    */
   public record Snapshot(
-      ClusterView view, Optional<NoActionReason> waiting, Optional<String> fault) {
+      ClusterView view,
+      Optional<NoActionReason> waiting,
+      Optional<String> fault,
+      boolean isOutdated) {
 
     public Snapshot(ClusterView view, Optional<NoActionReason> waiting) {
-      this(view, waiting, Optional.empty());
+      this(view, waiting, Optional.empty(), false);
     }
   }
 
@@ -102,8 +106,8 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   private final Map<ClusterId, SupervisedController> controllers = new LinkedHashMap<>();
   // The clusters that have had an input in this iteration.
   private final Set<ClusterId> touched = new LinkedHashSet<>();
-  // In the order in which they were made. A controller has at most one.
-  private final SequencedMap<ClusterId, ControllerOutput> waitingProposals = new LinkedHashMap<>();
+  // The clusters whose proposals found no room, oldest first.
+  private final SequencedSet<ClusterId> waitingProposals = new LinkedHashSet<>();
   private int proposalsUnderWay;
   // When the inputs of this iteration had all arrived.
   private MonoTime now = new MonoTime(System.nanoTime());
@@ -226,7 +230,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
     now = new MonoTime(System.nanoTime());
     events.forEach(this::take);
     tickIfDue();
-    submitProposals();
+    giveTurns();
     touched.forEach(this::act);
     touched.forEach(this::publish);
     touched.clear();
@@ -354,33 +358,30 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   }
 
   private void act(ClusterId cluster) {
-    controller(cluster)
-        .act(
-            output -> {
-              if (output instanceof ControllerOutput.Propose) {
-                waitingProposals.put(cluster, output);
-                submitProposals();
-              } else {
-                effects.run(cluster, output);
-              }
-            },
-            now);
+    controller(cluster).act(output -> carryOut(cluster, output), now);
   }
 
   /**
    * Lets proposals wait their turn. If the Raft log refused them, hundreds of controllers would
    * propose again at once, without end.
    */
-  private void submitProposals() {
+  private void carryOut(ClusterId cluster, ControllerOutput output) {
+    if (!(output instanceof ControllerOutput.Propose)) {
+      effects.run(cluster, output);
+    } else if (proposalsUnderWay < MAX_PROPOSALS) {
+      effects.run(cluster, output);
+      proposalsUnderWay++;
+    } else {
+      waitingProposals.add(cluster);
+    }
+  }
+
+  /** A controller that had to wait decides again: its primary may be back. */
+  private void giveTurns() {
     while (proposalsUnderWay < MAX_PROPOSALS && !waitingProposals.isEmpty()) {
-      Map.Entry<ClusterId, ControllerOutput> next = waitingProposals.pollFirstEntry();
-      controller(next.getKey())
-          .guard(
-              () -> {
-                effects.run(next.getKey(), next.getValue());
-                proposalsUnderWay++;
-              },
-              now);
+      ClusterId cluster = waitingProposals.removeFirst();
+      take(cluster, new ControllerInput.ProposalEnded());
+      act(cluster);
     }
   }
 

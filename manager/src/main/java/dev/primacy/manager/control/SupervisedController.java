@@ -74,8 +74,17 @@ final class SupervisedController {
 
   /** Returns the cluster's present state, or else the last one that could be built. */
   Optional<Snapshot> snapshot(MonoTime now) {
-    guard(() -> lastView = Optional.of(controller.view(now)), now);
-    return lastView.map(view -> new Snapshot(view, controller.waiting(), shownFault(now)));
+    boolean isNew = renewView(now);
+    // After a fault, the successor tries.
+    boolean isOutdated = !isNew && !renewView(now);
+    return lastView.map(
+        view -> new Snapshot(view, controller.waiting(), shownFault(now), isOutdated));
+  }
+
+  private boolean renewView(MonoTime now) {
+    Controller asked = controller;
+    guard(() -> lastView = Optional.of(asked.view(now)), now);
+    return controller == asked;
   }
 
   /** Runs work for this cluster, and replaces the controller if that fails. */

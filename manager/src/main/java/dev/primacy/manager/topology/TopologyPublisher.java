@@ -91,7 +91,7 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
 
   /** Takes the newest state of a cluster. */
   public void published(Snapshot snapshot) {
-    if (snapshot.view().isSuperseded()) {
+    if (snapshot.isOutdated() || snapshot.view().isSuperseded()) {
       withdraw(snapshot.view().state().id());
     } else {
       publish(TopologyBuilder.of(snapshot.view()));

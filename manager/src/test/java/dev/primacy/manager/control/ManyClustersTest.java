@@ -123,6 +123,40 @@ final class ManyClustersTest {
   }
 
   @Test
+  void aPrimaryThatIsBackBeforeItsClustersTurnIsNotReplaced() {
+    List<ClusterId> clusters = leadWithNewClusters(ControlLoop.MAX_PROPOSALS);
+    ControllerInput healthy = new ControllerInput.Reported(orders.observationsByNode().report("a"));
+    List<Verdict> verdicts = new CopyOnWriteArrayList<>();
+    published =
+        snapshot -> {
+          if (snapshot.view().state().id().equals(ordersId)) {
+            verdicts.add(snapshot.view().judgement().verdict());
+          }
+        };
+    clusters.forEach(this::reportNewcomer);
+    thread.start();
+    await().atMost(LIMIT).until(() -> proposals.size() == clusters.size());
+    orders.sees("a", new ObservedServer.Down(false));
+    await()
+        .atMost(LIMIT)
+        .until(() -> {
+          reportOrders();
+          return verdicts.contains(Verdict.CRASHED);
+        });
+
+    loop.post(ordersId, healthy);
+    loop.post(clusters.getFirst(), new ControllerInput.ProposalEnded());
+
+    await()
+        .atMost(LIMIT)
+        .until(() -> {
+          reportNewcomer(clusters.getFirst());
+          return proposals.size() > clusters.size();
+        });
+    assertThat(proposals).doesNotContain(ordersId);
+  }
+
+  @Test
   void workForOtherClustersDoesNotCountAsSilenceOfAPrimary() {
     Duration overdue = orders.state().policy().times().silent();
     effects =

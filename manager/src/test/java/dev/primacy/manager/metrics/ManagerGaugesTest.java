@@ -187,7 +187,7 @@ final class ManagerGaugesTest {
 
   @Test
   void aFollowerReportsABugInItsController() {
-    Snapshot failed = new Snapshot(cluster.view(), Optional.empty(), Optional.of("a bug"));
+    Snapshot failed = new Snapshot(cluster.view(), Optional.empty(), Optional.of("a bug"), false);
     assertThat(page(Role.FOLLOWER, failed).only("primacy_controller_failed")).isOne();
     assertThat(page(Role.FOLLOWER).of("primacy_controller_failed")).isEmpty();
   }
