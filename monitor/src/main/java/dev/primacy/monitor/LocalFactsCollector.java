@@ -22,6 +22,7 @@ import dev.primacy.postgres.disk.DataMountCheck;
 import dev.primacy.postgres.disk.DataMover;
 import dev.primacy.postgres.disk.UnloggedHints;
 import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.process.RunningProcesses;
 import dev.primacy.postgres.session.Checkpoints;
 import dev.primacy.postgres.session.ConnInfo;
 import dev.primacy.postgres.session.ReplayBlockReason;
@@ -36,6 +37,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +61,8 @@ public final class LocalFactsCollector implements AutoCloseable {
   private final OldestWal oldestWal;
   private final SilentStandbys silent = new SilentStandbys();
   private final ClosedStandbyCheck closed;
-  private @Nullable PostmasterWatch watch;
+  private @Nullable ProcessWatch postmasterWatch;
+  private @Nullable ProcessWatch receiverWatch;
   private Lsn markerReadAt = Lsn.ZERO;
 
   private final DataMountCheck volume;
@@ -182,7 +185,7 @@ public final class LocalFactsCollector implements AutoCloseable {
           new ObservedServer.Down(
               attached, attached ? Optional.empty() : instance.directory().cleanEnd()));
     }
-    watch(running.get());
+    postmasterWatch = watch(postmasterWatch, running.get().pid(), running.get()::isAlive);
     if (!running.get().acceptsSessions()) {
       return closed
           .find(running.get())
@@ -196,6 +199,7 @@ public final class LocalFactsCollector implements AutoCloseable {
     try {
       ServerState state = instance.state();
       observations.locked(false);
+      state.streamingReceiver().ifPresent(pid -> watchReceiver(running.get(), pid));
       ObservedServer server = state.inRecovery() ? standby(state) : primary(state);
       noteDetails(state, server);
       if (hintsNoted != observations.incarnation()
@@ -226,11 +230,22 @@ public final class LocalFactsCollector implements AutoCloseable {
     return silent.gone();
   }
 
-  private void watch(Postmaster running) {
-    if (watch == null || !watch.isFor(running)) {
-      closeWatch();
-      watch = new PostmasterWatch(running, onServerEnd);
+  /**
+   * The receiver ends when a stopping primary has sent its last WAL. A switchover waits for the
+   * report of that, and writes would stand still until the agent's next heartbeat.
+   */
+  private void watchReceiver(Postmaster postmaster, int pid) {
+    BooleanSupplier isAlive =
+        () -> RunningProcesses.find(pid).filter(p -> p.parent() == postmaster.pid()).isPresent();
+    receiverWatch = watch(receiverWatch, pid, isAlive);
+  }
+
+  private ProcessWatch watch(@Nullable ProcessWatch before, int pid, BooleanSupplier isAlive) {
+    if (before != null && before.isFor(pid)) {
+      return before;
     }
+    end(before);
+    return new ProcessWatch(pid, isAlive, onServerEnd);
   }
 
   private ObservedServer primary(ServerState state) throws IOException {
@@ -363,13 +378,13 @@ public final class LocalFactsCollector implements AutoCloseable {
   @Override
   public void close() {
     commits.close();
-    closeWatch();
+    end(postmasterWatch);
+    end(receiverWatch);
   }
 
-  private void closeWatch() {
+  private static void end(@Nullable ProcessWatch watch) {
     if (watch != null) {
       watch.close();
-      watch = null;
     }
   }
 }

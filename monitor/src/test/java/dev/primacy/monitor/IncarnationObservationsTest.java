@@ -157,7 +157,7 @@ class IncarnationObservationsTest {
         received,
         new Lsn(replayed),
         streaming,
-        streaming,
+        streaming ? OptionalInt.of(1) : OptionalInt.empty(),
         streaming ? Optional.of(5L) : Optional.empty(),
         parkedAt.map(Lsn::new),
         heldUp,

@@ -139,8 +139,9 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   /**
    * Opens access to the server, without starting or changing anything.
    *
-   * @param onServerEnd called within milliseconds after the end of the postmaster that the last
-   *     observation found, from a separate thread; also when the next observation is urgent
+   * @param onServerEnd called within milliseconds after the end of the postmaster or the streaming
+   *     WAL receiver that the last observation found, from a separate thread; also when the next
+   *     observation is urgent
    * @param acknowledges whether the node may be a synchronous standby
    * @param committed receives the duration of each probe commit on a primary, from a separate
    *     thread
@@ -202,7 +203,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
             instance, observations, cloneSlots, done -> copying.note(done, System.nanoTime()));
     this.promoter = new StandbyPromoter(instance);
     this.standbySignal = new PausedStandbySignal(instance.directory());
-    this.checkpoints = new Checkpoints(config);
+    this.checkpoints = new Checkpoints(config, lasting.onServerEnd);
     WalArchive archive = WalArchive.of(instance);
     this.timelines = new TimelineWatch(instance, archive);
     this.backlog = new BacklogKeeper(instance, archive);

@@ -18,6 +18,7 @@ import java.util.OptionalInt;
  * @param received end of the received WAL; empty if this incarnation of the server never had a
  *     receiver
  * @param receiver whether a receiver process exists, connected or still connecting
+ * @param streamingReceiver the process ID of the receiver, while it streams
  * @param parkedAt position at which the startup process has replayed all local WAL and found no
  *     more
  * @param heldUp why the startup process replays nothing although there is more WAL
@@ -29,7 +30,7 @@ public record ServerState(
     Optional<Lsn> received,
     Lsn replayed,
     boolean receiver,
-    boolean streaming,
+    OptionalInt streamingReceiver,
     Optional<Long> heardMillisAgo,
     Optional<Lsn> parkedAt,
     Optional<ReplayBlockReason> heldUp,
@@ -88,7 +89,7 @@ public record ServerState(
       """
       select s.*,
              case when not s.in_recovery then pg_current_wal_flush_lsn() end as flushed,
-             w.streaming, w.heard, a.parked_at, a.held_up, a.receivers,
+             w.streaming_pid, w.heard, a.parked_at, a.held_up, a.receivers,
              r.pid, coalesce(r.reply_time::text, '') as reply_time, r.sync_priority,
              r.application_name, r.state, r.write_lsn, r.flush_lsn, r.replay_lsn,
              extract(epoch from r.write_lag) * 1000 as write_lag,
@@ -119,7 +120,7 @@ public record ServerState(
                  and setconfig::text ~* 'synchronous_commit=(off|local|remote_write|false|no|0)'
               ) as exemptions) s
         left join lateral
-          (select status = 'streaming' as streaming,
+          (select case when status = 'streaming' then pid end as streaming_pid,
              extract(epoch from clock_timestamp() - last_msg_receipt_time) * 1000 as heard
            from pg_stat_get_wal_receiver() where pid is not null) w on s.in_recovery
         left join lateral
@@ -137,6 +138,11 @@ public record ServerState(
         left join pg_stat_replication r on not s.in_recovery
           and (r.application_name <> 'primacy' or r.state <> 'startup')
       """;
+
+  /** Returns whether the server receives WAL from another one. */
+  public boolean streaming() {
+    return streamingReceiver.isPresent();
+  }
 
   /** Returns whether the server may get more WAL from an archive. */
   public boolean restores() {
@@ -160,7 +166,7 @@ public record ServerState(
         received,
         replayed,
         receiver,
-        streaming,
+        streamingReceiver,
         heardMillisAgo,
         parkedAt,
         heldUp,
@@ -180,7 +186,9 @@ public record ServerState(
             lsn(row, "received"),
             lsn(row, "replayed").orElse(Lsn.ZERO),
             row.getLong("receivers") > 0,
-            row.getBoolean("streaming"),
+            row.getObject("streaming_pid") instanceof Integer pid
+                ? OptionalInt.of(pid)
+                : OptionalInt.empty(),
             age(row, "heard"),
             lsn(row, "parked_at"),
             Optional.ofNullable(row.getString("held_up")).map(ReplayBlockReason::valueOf),

@@ -1,43 +1,47 @@
 package dev.primacy.monitor;
 
 import dev.primacy.postgres.process.Libc;
-import dev.primacy.postgres.process.Postmaster;
 import java.time.Duration;
 import java.util.OptionalInt;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /**
- * Notices within milliseconds that a postmaster has ended, even if it is not a child of this
- * process. It waits for the kernel's process descriptor to become readable. If the system has none,
- * it polls the process instead.
+ * Notices within milliseconds that a process has ended, even if it is not a child of this process.
+ * It waits for the kernel's process descriptor to become readable. If the system has none, it polls
+ * the process instead.
  */
-final class PostmasterWatch implements AutoCloseable {
+final class ProcessWatch implements AutoCloseable {
 
   private static final int POLL_MILLIS = 5000;
   private static final Duration FALLBACK = Duration.ofMillis(25);
 
-  private final Postmaster postmaster;
+  private final int pid;
+  private final BooleanSupplier isAlive;
   private final Runnable onEnd;
   private final Thread thread;
   private volatile boolean closed;
 
-  PostmasterWatch(Postmaster postmaster, Runnable onEnd) {
-    this.postmaster = postmaster;
+  /**
+   * @param isAlive false if the process has ended, also if another one has its ID by now
+   */
+  ProcessWatch(int pid, BooleanSupplier isAlive, Runnable onEnd) {
+    this.pid = pid;
+    this.isAlive = isAlive;
     this.onEnd = onEnd;
     // A platform thread, because it waits inside a system call.
-    this.thread =
-        Thread.ofPlatform().daemon().name("postmaster-" + postmaster.pid()).start(this::watch);
+    this.thread = Thread.ofPlatform().daemon().name("watch-" + pid).start(this::watch);
   }
 
-  boolean isFor(Postmaster other) {
-    return postmaster.incarnation() == other.incarnation() && thread.isAlive();
+  boolean isFor(int otherPid) {
+    return pid == otherPid && thread.isAlive();
   }
 
   private void watch() {
-    OptionalInt descriptor = Libc.openPidfd(postmaster.pid());
+    OptionalInt descriptor = Libc.openPidfd(pid);
     // Checked after the descriptor was opened, so that the descriptor certainly belongs to this
-    // postmaster and not to a process that reuses its ID.
-    if (postmaster.isAlive()) {
+    // process and not to one that reuses its ID.
+    if (isAlive.getAsBoolean()) {
       if (descriptor.isPresent()) {
         awaitEnd(descriptor.getAsInt());
       } else {
@@ -58,7 +62,7 @@ final class PostmasterWatch implements AutoCloseable {
   }
 
   private void awaitEndSlowly() {
-    while (!closed && postmaster.isAlive()) {
+    while (!closed && isAlive.getAsBoolean()) {
       LockSupport.parkNanos(FALLBACK.toNanos());
     }
   }
