@@ -1,5 +1,6 @@
 package dev.primacy.chaos;
 
+import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.chaos.HostNetworkNamespaces.Cut;
 import dev.primacy.chaos.HostNetworkNamespaces.Direction;
 import dev.primacy.core.id.ManagerId;
@@ -8,7 +9,9 @@ import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.ConnectionString;
 import dev.primacy.operatorclient.Exit;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -18,7 +21,7 @@ import java.util.function.Predicate;
  * method that causes a fault returns the {@link Repair} for it.
  */
 public record ClusterUnderTest(LocalCluster cluster, Optional<HostNetworkNamespaces> networks)
-    implements AutoCloseable {
+    implements FailoverCluster, AutoCloseable {
 
   /** Ends a fault and repairs its consequences. */
   @FunctionalInterface
@@ -47,6 +50,47 @@ public record ClusterUnderTest(LocalCluster cluster, Optional<HostNetworkNamespa
   public void close() {
     cluster.close();
     networks.ifPresent(HostNetworkNamespaces::close);
+  }
+
+  @Override
+  public ConnectionString connectionString() {
+    return cluster.connectionString();
+  }
+
+  @Override
+  public void arrange(FaultScenario scenario, Duration limit) {
+    cluster.awaitManagers(limit);
+    awaitSteady(limit);
+    scenario.arrange(this);
+    awaitSteady(limit);
+    // A restarted manager must first replay its log. Without this wait, that would distort the
+    // measurement.
+    cluster.awaitManagers(limit);
+  }
+
+  @Override
+  public Repair inject(FaultScenario scenario) {
+    return scenario.inject(this);
+  }
+
+  @Override
+  public void awaitSteady(Duration limit) {
+    cluster.awaitSteady(limit, _ -> {});
+  }
+
+  @Override
+  public boolean awaitLeader(Duration limit) {
+    return cluster.awaitLeader(limit);
+  }
+
+  @Override
+  public long epoch() {
+    return cluster.status().orElseThrow().getClusters(0).getEpoch();
+  }
+
+  @Override
+  public Optional<OperationRecord> lastOperation() {
+    return Optional.of(cluster.explain().getOperation());
   }
 
   ManagerId leader() {

@@ -139,7 +139,7 @@ public enum FaultScenario {
   }
 
   /** The meaning of a trial's figure. */
-  enum Measured {
+  public enum Measured {
     /** Time from the last acknowledged write on the old primary to the first on the new one. */
     WRITE_GAP,
     /** Time from the end of the leader until another manager has proven that it leads. */

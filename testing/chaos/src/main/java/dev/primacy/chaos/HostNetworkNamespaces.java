@@ -4,6 +4,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.HostPlacement;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -59,6 +60,8 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
   /** One process for each host. The host's namespace exists as long as its process. */
   private final List<Process> holders = new ArrayList<>();
 
+  private final List<String> ports = new ArrayList<>();
+  private final Path namespace = namespaceOfThread();
   private boolean closed;
 
   private HostNetworkNamespaces() {}
@@ -86,6 +89,7 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
     String port = "host" + host;
     String pid = Long.toString(holder.pid());
     here("ip", "link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", pid);
+    ports.add(port);
     here("ip", "link", "set", port, "master", BRIDGE, "up");
     at(host, "ip", "link", "set", "lo", "up");
     at(host, "ip", "address", "add", ip(host) + "/24", "dev", "eth0");
@@ -95,7 +99,7 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
   private static Process hold() {
     try {
       Process holder = new ProgramRunner(List.of("unshare", "--net", "sleep", "infinity")).start();
-      Path here = Files.readSymbolicLink(Path.of("/proc/thread-self/ns/net"));
+      Path here = namespaceOfThread();
       Path there = Path.of("/proc/" + holder.pid() + "/ns/net");
       long deadline = System.nanoTime() + LIMIT.toNanos();
       while (Files.readSymbolicLink(there).equals(here)) {
@@ -107,6 +111,14 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
       return holder;
     } catch (IOException e) {
       throw new IllegalStateException("no network namespace for a host", e);
+    }
+  }
+
+  private static Path namespaceOfThread() {
+    try {
+      return Files.readSymbolicLink(Path.of("/proc/thread-self/ns/net"));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -206,8 +218,17 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
   public synchronized void close() {
     if (!closed) {
       closed = true;
-      holders.forEach(Process::destroyForcibly);
-      here("ip", "link", "delete", BRIDGE);
+      try {
+        // After a signal, a shutdown hook runs in the machine's namespace, and ours ends by itself.
+        if (namespace.equals(namespaceOfThread())) {
+          // A socket can keep a host's namespace and link alive, and the next network needs the
+          // name.
+          ports.forEach(port -> here("ip", "link", "delete", port));
+          here("ip", "link", "delete", BRIDGE);
+        }
+      } finally {
+        holders.forEach(Process::destroyForcibly);
+      }
     }
   }
 }

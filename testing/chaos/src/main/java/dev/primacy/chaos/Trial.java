@@ -6,7 +6,6 @@ import dev.primacy.api.v1.PhaseTime;
 import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.FaultScenario.Measured;
 import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.sql.SQLException;
@@ -32,7 +31,9 @@ public final class Trial implements AutoCloseable {
    * The result of one trial.
    *
    * @param figure the value that the scenario measures
-   * @param verdict on the replaced primary; empty if none was replaced
+   * @param acknowledged the rows that were acknowledged since the last trial
+   * @param lost the acknowledged rows that have gone missing since the last trial
+   * @param verdict on the replaced primary; empty without a record of that
    * @param phases milliseconds from the beginning of the suspicion to each phase, in order
    */
   public record Result(
@@ -50,39 +51,38 @@ public final class Trial implements AutoCloseable {
     }
   }
 
-  private final ClusterUnderTest testbed;
+  private final FailoverCluster cluster;
   private final AcknowledgedWriter writer;
+  private AcknowledgedWriter.Comparison before = new AcknowledgedWriter.Comparison(0, List.of());
 
-  private Trial(ClusterUnderTest testbed, AcknowledgedWriter writer) {
-    this.testbed = testbed;
+  private Trial(FailoverCluster cluster, AcknowledgedWriter writer) {
+    this.cluster = cluster;
     this.writer = writer;
   }
 
-  public static Trial prepare(ClusterUnderTest testbed) throws SQLException {
-    return new Trial(
-        testbed, AcknowledgedWriter.start(testbed.cluster().connectionString(), WRITE_PAUSE));
+  public static Trial prepare(FailoverCluster cluster) throws SQLException {
+    return new Trial(cluster, AcknowledgedWriter.start(cluster.connectionString(), WRITE_PAUSE));
   }
 
   /** Waits until all is well, with the primary on the host where the scenario needs it. */
   public void arrange(FaultScenario scenario) {
-    LocalCluster cluster = testbed.cluster();
-    cluster.awaitManagers(RECOVERY_TIMEOUT);
-    cluster.awaitSteady(RECOVERY_TIMEOUT, _ -> {});
-    scenario.arrange(testbed);
-    cluster.awaitSteady(RECOVERY_TIMEOUT, _ -> {});
-    // A restarted manager must first replay its log. Without this wait, that would distort the
-    // measurement.
-    cluster.awaitManagers(RECOVERY_TIMEOUT);
+    cluster.arrange(scenario, RECOVERY_TIMEOUT);
   }
 
   public Result run(FaultScenario scenario) throws SQLException {
-    LocalCluster cluster = testbed.cluster();
+    return run(scenario, () -> {});
+  }
+
+  /**
+   * @param beforeRepair runs as soon as the cluster has got over the fault
+   */
+  public Result run(FaultScenario scenario, Runnable beforeRepair) throws SQLException {
     // A write gap begins with an acknowledged write, so there must be one first.
     require(writer.awaitMore(ROWS_BEFORE, LIMIT));
     int gaps = writer.gaps().size();
-    long epoch = cluster.status().orElseThrow().getClusters(0).getEpoch();
+    long epoch = cluster.epoch();
     long injectedAt = System.nanoTime();
-    Repair repair = scenario.inject(testbed);
+    Repair repair = cluster.inject(scenario);
     Optional<Duration> figure = Optional.empty();
     switch (scenario.measured()) {
       case WRITE_GAP -> require(writer.awaitGap(gaps, LIMIT).isPresent());
@@ -92,25 +92,27 @@ public final class Trial implements AutoCloseable {
         figure = Optional.of(Duration.ofNanos(System.nanoTime() - injectedAt));
       }
     }
+    beforeRepair.run();
     repair.apply();
-    cluster.awaitSteady(RECOVERY_TIMEOUT, _ -> {});
+    cluster.awaitSteady(RECOVERY_TIMEOUT);
     AcknowledgedWriter.Comparison comparison = writer.compare();
-    return result(
-        figure.orElseGet(() -> gapSince(gaps)),
-        comparison,
-        scenario.measured() == Measured.WRITE_GAP
-            ? Optional.of(operationAfter(epoch))
-            : Optional.empty());
+    Result result =
+        result(
+            figure.orElseGet(() -> gapSince(gaps)),
+            comparison,
+            scenario.measured() == Measured.WRITE_GAP ? operationAfter(epoch) : Optional.empty());
+    before = comparison;
+    return result;
   }
 
-  private static Result result(
+  private Result result(
       Duration figure,
       AcknowledgedWriter.Comparison comparison,
       Optional<OperationRecord> operation) {
     return new Result(
         figure,
-        comparison.acknowledged(),
-        comparison.lost().size(),
+        comparison.acknowledged() - before.acknowledged(),
+        comparison.lost().size() - before.lost().size(),
         operation.map(Trial::verdict).orElse(""),
         operation.map(Trial::fences).orElse(List.of()),
         operation.map(Trial::phases).orElse(Map.of()));
@@ -127,12 +129,11 @@ public final class Trial implements AutoCloseable {
         .reduce(Duration.ZERO, Duration::plus);
   }
 
-  private OperationRecord operationAfter(long epoch) {
-    OperationRecord operation = testbed.cluster().explain().getOperation();
-    if (operation.getEpoch() <= epoch) {
-      throw new CommandFailure(Exit.FAILED, "the managers recorded no failover after this fault");
+  private Optional<OperationRecord> operationAfter(long epoch) {
+    if (cluster.epoch() <= epoch) {
+      throw new CommandFailure(Exit.FAILED, "there was no failover after this fault");
     }
-    return operation;
+    return cluster.lastOperation();
   }
 
   private static void require(boolean inTime) {

@@ -2,13 +2,8 @@ package dev.primacy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.chaos.bench.BenchmarkReport;
-import dev.primacy.chaos.bench.MachineInfo;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -38,15 +33,6 @@ class NetworksIT {
       assertThat(result.lost()).isZero();
       assertThat(result.verdict()).isEqualTo("UNREACHABLE");
       assertThat(result.fences()).containsExactly("QUORUM_DETACHED");
-      BenchmarkReport report =
-          new BenchmarkReport(
-              "",
-              true,
-              new TreeMap<>(Map.of(scenario, List.of(result))),
-              List.of(),
-              MemoryUsage.of(CLUSTER.cluster()),
-              MachineInfo.here());
-      assertThat(report.markdown()).contains("| " + scenario + " | write gap | 1 |");
     }
   }
 

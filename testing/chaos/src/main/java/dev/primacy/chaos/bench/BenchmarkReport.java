@@ -1,96 +1,171 @@
 package dev.primacy.chaos.bench;
 
+import static dev.primacy.chaos.bench.Series.median;
+
 import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.MemoryUsage;
 import dev.primacy.chaos.Trial;
+import dev.primacy.chaos.bench.Series.Load;
+import dev.primacy.chaos.bench.Series.Tool;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * The results of one benchmark run, which it prints as tables in Markdown.
  *
- * @param command the command line of this run
- * @param isRehearsed whether managers and agents started with the results of a rehearsal
  * @param floor write gaps after the same crash without managers; empty if they were not measured
  */
-public record BenchmarkReport(
-    String command,
-    boolean isRehearsed,
-    SortedMap<FaultScenario, List<Trial.Result>> results,
-    List<Duration> floor,
-    MemoryUsage memory,
-    MachineInfo machine) {
+record BenchmarkReport(
+    Setup setup, List<Series> results, List<Duration> floor, MemoryUsage memory) {
 
-  public String markdown() {
+  /**
+   * How the run was set up.
+   *
+   * @param command the command line of this run
+   * @param isRehearsed whether managers and agents started with the results of a rehearsal
+   * @param patroni the versions of Patroni and etcd, if they were measured
+   * @param busy the database of the busy series, if there were any
+   * @param chart the path of the chart, as seen from the report
+   */
+  record Setup(
+      String command,
+      boolean isRehearsed,
+      Optional<String> patroni,
+      Optional<BusyDatabase> busy,
+      Optional<String> chart,
+      MachineInfo machine) {}
+
+  /** pgbench's scale, and the size that the database had with it. */
+  record BusyDatabase(int scale, String size) {}
+
+  BenchmarkReport {
+    results = results.stream().sorted(Series.ORDER).toList();
+  }
+
+  String markdown() {
     return """
     # How long writes stop
 
     The write gap is the time between the last commit acknowledged before a fault and the first one after it. One writer
-    commits row after row, over a connection string that names every node. After the faults, the benchmark looks for every
+    commits row after row, over a connection string that names every node. After each fault, the benchmark looks for every
     acknowledged row; the last column counts the missing ones. "New leader" is the time until another manager leads.
 
-    Each scenario runs on a new cluster: three nodes and three managers on one machine. One standby must confirm each commit.
-    Before the next fault, the benchmark waits until the restarted processes have warmed up, at most 5 s.
-
-    The physical floor is the same crash without a failover manager. The benchmark kills the postmaster itself, detaches both
-    standbys at once, promotes the one with more WAL and lets the other follow it. No failover manager can be faster.
-
+    %s| load | scenario | tool | measured | trials | min ms | median ms | max ms | acknowledged | lost |
+    | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |
+    %s%s
+    | load | scenario | Primacy's median time of each phase, in ms after the suspicion or the order to stop the primary |
+    | --- | --- | --- |
     %s
+    ## How it was measured
 
-    This command generated the page:
+    One machine runs three nodes, three managers and the clients. One standby must confirm each commit. Primacy has its
+    default times, and PostgreSQL has 32 MB of shared buffers. %s
+
+    At rest, the benchmark waits before each fault until the restarted processes have warmed up, at most 5 s. The trials
+    then wait for different parts of a second, so that the faults do not keep step with a tool's timers.
+    A JVM's first failovers are its slowest. The busy trials follow those at rest in the same cluster, so its JVMs are warmer then.
+
+    %s%s%sThis command generated the page:
 
     `%s`
 
-    | scenario | measured | trials | min ms | median ms | max ms | acknowledged | lost |
-    | --- | --- | --- | --- | --- | --- | --- | --- |
-    %s%s
-    | scenario | median time of each phase, in ms after the suspicion or the operator's request |
-    | --- | --- |
-    %s
     Resident memory: a manager at most %d MiB, an agent at most %d MiB.
     Machine: %s.
     """
         .formatted(
-            isRehearsed
-                ? "Managers and agents start with the JVM cache that `primacy rehearse`"
-                    + " makes, as they should in production."
-                : "Managers and agents start without the JVM cache that `primacy"
-                    + " rehearse` makes, so they are slower than in production.",
-            command,
-            lines(results.entrySet().stream().map(e -> row(e.getKey(), e.getValue()))),
+            setup
+                .chart()
+                .map("![The median write gaps of the table below](%s)\n\n"::formatted)
+                .orElse(""),
+            lines(results.stream().map(BenchmarkReport::row)),
             floorRow(),
             lines(
-                results.entrySet().stream()
-                    .filter(e -> !e.getValue().getFirst().phases().isEmpty())
-                    .map(e -> "| %s | %s |".formatted(e.getKey(), phases(e.getValue())))),
+                results.stream()
+                    .filter(s -> !s.trials().getFirst().phases().isEmpty())
+                    .map(s -> "| %s | %s | %s |".formatted(s.load(), s.scenario(), phases(s)))),
+            setup.isRehearsed()
+                ? "Managers and agents start with the JVM cache that\n`primacy rehearse`"
+                    + " makes, as they should in production."
+                : "Managers and agents start without the JVM cache that\n`primacy"
+                    + " rehearse` makes, so they are slower than in production.",
+            setup.busy().map(this::aboutLoad).orElse(""),
+            setup.patroni().map(BenchmarkReport::aboutPatroni).orElse(""),
+            floor.isEmpty() ? "" : aboutFloor(),
+            setup.command(),
             memory.managers(),
             memory.agents(),
-            machine);
+            setup.machine());
+  }
+
+  private String aboutLoad(BusyDatabase database) {
+    return """
+    **Busy** means that pgbench runs beside the writer, with %d clients and no limit on their rate, at scale %d (%s).
+    It runs from at least %d s before each fault until the writer commits again, and is restarted whenever it loses its server.
+    Its median rate before the faults, in transactions per second: %s.
+
+    """
+        .formatted(
+            Pgbench.CLIENTS,
+            database.scale(),
+            database.size(),
+            Pgbench.SECONDS_BEFORE_FAULT,
+            Stream.of(Tool.values())
+                .filter(tool -> !rates(tool).isEmpty())
+                .map(tool -> median(rates(tool)) + " under " + tool)
+                .collect(Collectors.joining(", ")));
+  }
+
+  private List<Long> rates(Tool tool) {
+    return results.stream().filter(s -> s.tool() == tool).flatMap(s -> s.rates().stream()).toList();
+  }
+
+  private static String aboutPatroni(String versions) {
+    return """
+    **%s** gets the same writer, faults and simulated hosts. Each host has a member of etcd in the place of a
+    manager, and Patroni asks only that one. In these faults, neither etcd's leader nor the managers' is on the primary's host.
+    Patroni is set for speed, without a watchdog:
+
+    %s
+
+    `loop_wait` and `retry_timeout` are the lowest that Patroni's current documentation allows, and `ttl` is the lowest that
+    fits them: `loop_wait` + 2 × `retry_timeout`. That documentation asks for a `ttl` of at least 20, and the default is 30.
+    After a power loss, Patroni waits until `ttl` has run out. By default it also restarts a crashed primary in place.
+    It has `%s`, because with slots its commits wait about two more loops after each promotion. Primacy keeps its slots.
+
+    """
+        .formatted(
+            versions,
+            PatroniHost.SETTINGS.stream().collect(Collectors.joining("`, `", "`", "`")),
+            PatroniHost.WITHOUT_SLOTS);
+  }
+
+  private static String aboutFloor() {
+    return """
+    **The physical floor** is the same crash without a failover manager. The benchmark kills the postmaster itself, detaches both
+    standbys at once, promotes the one with more WAL and lets the other follow it. No failover manager can be faster.
+
+    """;
   }
 
   private static String lines(Stream<String> lines) {
     return lines.map(line -> line + "\n").collect(Collectors.joining());
   }
 
-  private static String row(FaultScenario scenario, List<Trial.Result> trials) {
-    return "| %s | %s | %s | %d | %d |"
+  private static String row(Series series) {
+    return "| %s | %s | %s | %s | %s | %d | %d |"
         .formatted(
-            scenario,
-            scenario.measured(),
-            spread(figures(trials)),
-            trials.getLast().acknowledged(),
-            trials.stream().mapToInt(Trial.Result::lost).sum());
-  }
-
-  private static List<Long> figures(List<Trial.Result> trials) {
-    return trials.stream().map(trial -> trial.figure().toMillis()).toList();
+            series.load(),
+            series.scenario(),
+            series.tool(),
+            series.scenario().measured(),
+            spread(series.millis()),
+            series.acknowledged(),
+            series.lost());
   }
 
   private String floorRow() {
@@ -98,13 +173,17 @@ public record BenchmarkReport(
     if (gaps.isEmpty()) {
       return "";
     }
-    return "| physical floor of a crash | write gap | %s | | |%n".formatted(spread(gaps))
-        + Optional.ofNullable(results.get(FaultScenario.CRASH))
-            .map(crash -> (double) median(figures(crash)) / median(gaps))
+    return "| at rest | physical floor of a crash | none | write gap | %s | | |\n"
+            .formatted(spread(gaps))
+        + results.stream()
+            .filter(s -> s.scenario() == FaultScenario.CRASH)
+            .filter(s -> s.load() == Load.AT_REST && s.tool() == Tool.PRIMACY)
+            .findFirst()
+            .map(crash -> (double) median(crash.millis()) / median(gaps))
             .map(times ->
                 String.format(
                     Locale.ROOT,
-                    "%nA crash with Primacy takes %.1f times as long as this floor.%n",
+                    "%nAt rest, a crash with Primacy takes %.1f times as long as this floor.%n",
                     times))
             .orElse("");
   }
@@ -115,7 +194,8 @@ public record BenchmarkReport(
         .formatted(sorted.size(), sorted.getFirst(), median(sorted), sorted.getLast());
   }
 
-  private static String phases(List<Trial.Result> trials) {
+  private static String phases(Series series) {
+    List<Trial.Result> trials = series.trials();
     return trials.getFirst().phases().keySet().stream()
         .map(phase ->
             "%s %d".formatted(phase.toLowerCase(Locale.ROOT).replace('_', ' '), at(phase, trials)))
@@ -129,10 +209,5 @@ public record BenchmarkReport(
             .filter(entry -> entry.getKey().equals(phase))
             .map(Map.Entry::getValue)
             .toList());
-  }
-
-  /** Returns the lower of the two middle values if their number is even. */
-  static long median(Collection<Long> figures) {
-    return figures.stream().sorted().skip((figures.size() - 1) / 2).findFirst().orElse(0L);
   }
 }

@@ -1,10 +1,14 @@
 package dev.primacy.chaos.bench;
 
 import dev.primacy.chaos.ClusterUnderTest;
+import dev.primacy.chaos.FailoverCluster;
 import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.MemoryUsage;
 import dev.primacy.chaos.SetupCommand;
 import dev.primacy.chaos.Trial;
+import dev.primacy.chaos.bench.BenchmarkReport.BusyDatabase;
+import dev.primacy.chaos.bench.Series.Load;
+import dev.primacy.chaos.bench.Series.Tool;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.localcluster.PlaygroundDiscoveryDirectory;
@@ -12,6 +16,7 @@ import dev.primacy.localcluster.PostgresPrograms;
 import dev.primacy.localcluster.StartupCacheTraining;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -22,9 +27,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -34,7 +40,7 @@ import picocli.CommandLine.Spec;
 
 /**
  * Measures how long writes stop after each kind of fault. For comparison, it also measures a
- * failover of plain PostgreSQL, without any manager.
+ * failover of plain PostgreSQL, without any manager, and on request Patroni and a busy database.
  */
 @Command(
     name = "failover",
@@ -44,7 +50,12 @@ final class FailoverBench implements Callable<Integer> {
 
   private static final Duration START = Duration.ofMinutes(3);
   private static final int MOST_TRIALS = 1000;
+  private static final int MOST_SCALE = 10_000;
   private static final int NODES = 3;
+  // Each failover leaves a timeline, and hundreds of them would distort the later trials.
+  private static final int FAULTS_PER_CLUSTER = 50;
+  // Patroni looks at its server once in this time.
+  private static final Duration LONGEST_TIMER = Duration.ofSeconds(1);
 
   @Spec private @Nullable CommandSpec spec;
 
@@ -66,6 +77,29 @@ final class FailoverBench implements Callable<Integer> {
   private boolean withoutFloor;
 
   @Option(
+      names = "--patroni",
+      description = "Also measure crash, power_lost and switchover with Patroni and etcd.")
+  private boolean withPatroni;
+
+  @Option(
+      names = "--pgbench-scale",
+      paramLabel = "N",
+      description = "Also measure those three faults while pgbench runs. Scale 70 gives 1 GB.")
+  private @Nullable Integer scale;
+
+  @Option(
+      names = "--busy-trials",
+      paramLabel = "N",
+      description = "How often to repeat each fault while pgbench runs. Default: as --trials.")
+  private @Nullable Integer busyTrials;
+
+  @Option(
+      names = "--chart",
+      paramLabel = "FILE",
+      description = "Draw the write gaps of those three faults into this SVG file.")
+  private @Nullable Path chart;
+
+  @Option(
       names = "--dir",
       paramLabel = "DIR",
       description = "A new or empty directory for all files. Default: a temporary one.")
@@ -80,11 +114,15 @@ final class FailoverBench implements Callable<Integer> {
   private final PrintStream out =
       new PrintStream(System.out, true, StandardCharsets.UTF_8); // UTF-8 in any locale
 
+  private final List<Series> results = new ArrayList<>();
+  private MemoryUsage memory = MemoryUsage.NONE;
+  private Optional<BusyDatabase> busy = Optional.empty();
+
   @Override
   public Integer call() throws IOException, SQLException {
-    if (trials < 1 || trials > MOST_TRIALS) {
-      throw new CommandFailure(Exit.USAGE, "--trials takes a number from 1 to " + MOST_TRIALS);
-    }
+    checkOptions();
+    Optional<String> patroni =
+        withPatroni ? Optional.of(PatroniCluster.requireVersions()) : Optional.empty();
     Path directory =
         dir == null ? Files.createTempDirectory("primacy-bench-") : dir.toAbsolutePath();
     requireNew(directory);
@@ -93,39 +131,154 @@ final class FailoverBench implements Callable<Integer> {
     LocalClusterLayout.Spec spec =
         new LocalClusterLayout.Spec(directory, programs, OsUser.forCaller(), NODES, false);
     SetupCommand.require(List.of("chown", spec.user().name(), directory.toString()), "");
-    rehearse(in(directory.resolve("rehearsal"), spec), out);
+    rehearse(in("rehearsal", spec), out);
     List<Duration> floor =
         withoutFloor ? List.of() : PlainPostgresFailover.measure(spec, trials, out);
-    SortedMap<FaultScenario, List<Trial.Result>> results = new TreeMap<>();
-    MemoryUsage memory = MemoryUsage.NONE;
-    // Each scenario gets a new cluster, because a hundred failovers leave a hundred timelines.
-    for (FaultScenario scenario : scenarios.stream().distinct().toList()) {
-      Path own = directory.resolve(scenario.name().toLowerCase(Locale.ROOT));
-      ClusterUnderTest testbed = ClusterUnderTest.prepare(in(own, spec), scenario.needsNetworks());
-      Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));
-      testbed.cluster().start(START, out::println);
-      results.put(scenario, measure(scenario, testbed));
-      memory = memory.orMore(MemoryUsage.of(testbed.cluster()));
-      testbed.close();
-      if (results.values().stream().flatMap(List::stream).allMatch(result -> result.lost() == 0)) {
-        testbed.cluster().removeFiles(); // otherwise the logs are needed
+    measureAll(spec);
+    BenchmarkReport.Setup setup =
+        new BenchmarkReport.Setup(
+            command(), StartupCacheTraining.isInUse(), patroni, busy, linkToChart(), machine);
+    publish(new BenchmarkReport(setup, results, floor, memory).markdown());
+    if (!isGood()) {
+      return Exit.FAILED.code();
+    }
+    Files.delete(directory); // each part has removed its own files
+    return Exit.DONE.code();
+  }
+
+  private void checkOptions() {
+    OneClusterBench.requireAtMost("--trials", trials, MOST_TRIALS);
+    if (busyTrials != null) {
+      OneClusterBench.requireAtMost("--busy-trials", busyTrials, MOST_TRIALS);
+    }
+    if (scale != null) {
+      OneClusterBench.requireAtMost("--pgbench-scale", scale, MOST_SCALE);
+    }
+    if (scenarios(true).isEmpty() && (withPatroni || scale != null || chart != null)) {
+      throw new CommandFailure(
+          Exit.USAGE,
+          "--patroni, --pgbench-scale and --chart need crash, power_lost or switchover in"
+              + " --scenario");
+    }
+    for (Path file : Stream.concat(Stream.ofNullable(report), Stream.ofNullable(chart)).toList()) {
+      if (!Files.isDirectory(DurableFiles.parentOf(file.toAbsolutePath()))) {
+        throw new CommandFailure(Exit.USAGE, "cannot write " + file + "; create its directory");
       }
     }
-    String tables =
-        new BenchmarkReport(
-                command(), StartupCacheTraining.isInUse(), results, floor, memory, machine)
-            .markdown();
+  }
+
+  /** Returns the chosen scenarios that are compared between tools and loads, or the others. */
+  private List<FaultScenario> scenarios(boolean compared) {
+    return scenarios.stream()
+        .distinct()
+        .filter(scenario -> PatroniCluster.SCENARIOS.contains(scenario) == compared)
+        .toList();
+  }
+
+  private boolean isGood() {
+    return results.stream().allMatch(series -> series.lost() == 0);
+  }
+
+  private void measureAll(LocalClusterLayout.Spec spec) throws IOException, SQLException {
+    if (!scenarios(true).isEmpty()) {
+      measurePrimacy(in("primacy", spec), scenarios(true));
+    }
+    if (withPatroni) {
+      measurePatroni(in("patroni", spec));
+    }
+    int perCluster = Math.max(1, FAULTS_PER_CLUSTER / trials);
+    for (List<FaultScenario> some :
+        scenarios(false).stream().gather(Gatherers.windowFixed(perCluster)).toList()) {
+      measurePrimacy(in(some.getFirst().name().toLowerCase(Locale.ROOT), spec), some);
+    }
+  }
+
+  private void measurePrimacy(LocalClusterLayout.Spec spec, List<FaultScenario> faults)
+      throws IOException, SQLException {
+    boolean onNetworks = withPatroni || faults.stream().anyMatch(FaultScenario::needsNetworks);
+    ClusterUnderTest testbed = ClusterUnderTest.prepare(spec, onNetworks);
+    Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));
+    testbed.cluster().start(START, out::println);
+    measure(Tool.PRIMACY, testbed, faults, spec.binDir());
+    memory = memory.orMore(MemoryUsage.of(testbed.cluster()));
+    testbed.close();
+    if (isGood()) {
+      testbed.cluster().removeFiles(); // otherwise the logs are needed
+    }
+  }
+
+  private void measurePatroni(LocalClusterLayout.Spec spec) throws IOException, SQLException {
+    PatroniCluster cluster = new PatroniCluster(spec);
+    Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(cluster::close));
+    out.println("starting etcd and Patroni");
+    cluster.start(START);
+    measure(Tool.PATRONI, cluster, scenarios(true), spec.binDir());
+    cluster.close();
+    if (isGood()) {
+      DurableFiles.deleteTree(spec.directory());
+    }
+  }
+
+  /** Measures the faults at rest, and then in the same cluster under load. */
+  private void measure(Tool tool, FailoverCluster cluster, List<FaultScenario> faults, Path binDir)
+      throws IOException, SQLException {
+    try (Trial trial = Trial.prepare(cluster)) {
+      for (FaultScenario scenario : faults) {
+        results.add(series(tool, trial, scenario, Optional.empty()));
+      }
+      if (scale == null || !PatroniCluster.SCENARIOS.containsAll(faults)) {
+        return;
+      }
+      out.println("filling pgbench's tables");
+      Pgbench pgbench = Pgbench.fill(binDir, cluster.connectionString(), scale);
+      Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(pgbench::stop));
+      busy = Optional.of(new BusyDatabase(scale, pgbench.databaseSize()));
+      for (FaultScenario scenario : faults) {
+        results.add(series(tool, trial, scenario, Optional.of(pgbench)));
+      }
+    }
+  }
+
+  private Series series(Tool tool, Trial trial, FaultScenario scenario, Optional<Pgbench> pgbench)
+      throws IOException, SQLException {
+    Load load = pgbench.isPresent() ? Load.BUSY : Load.AT_REST;
+    List<Trial.Result> measured = new ArrayList<>();
+    List<Long> rates = new ArrayList<>();
+    int count = pgbench.isPresent() && busyTrials != null ? busyTrials : trials;
+    for (int i = 0; i < count; i++) {
+      trial.arrange(scenario);
+      if (pgbench.isPresent()) {
+        rates.add(pgbench.get().start());
+      } else {
+        IdleMachineWait.await();
+      }
+      // Otherwise each fault would hit the tool's timers at the same point.
+      LockSupport.parkNanos(LONGEST_TIMER.toNanos() * i / count);
+      // Under load, the rewind of the old primary would take several times as long.
+      measured.add(trial.run(scenario, () -> pgbench.ifPresent(Pgbench::stop)));
+      out.printf("%s %s, %s %2d: %s%n", tool, load, scenario, i + 1, measured.getLast());
+    }
+    return new Series(scenario, load, tool, measured, rates);
+  }
+
+  private Optional<String> linkToChart() {
+    Path from = report == null ? Path.of("") : report.resolveSibling("");
+    return Optional.ofNullable(chart)
+        .map(Path::toAbsolutePath)
+        .map(file -> from.toAbsolutePath().normalize().relativize(file.normalize()).toString());
+  }
+
+  private void publish(String page) throws IOException {
     out.println();
-    out.print(tables);
+    out.print(page);
     if (report != null) {
-      Files.writeString(report, tables);
+      Files.writeString(report, page);
     }
-    boolean isGood =
-        results.values().stream().flatMap(List::stream).allMatch(result -> result.lost() == 0);
-    if (isGood) {
-      Files.delete(directory); // each part has removed its own files
+    if (chart != null) {
+      List<Series> compared =
+          results.stream().filter(s -> PatroniCluster.SCENARIOS.contains(s.scenario())).toList();
+      Files.writeString(chart, WriteGapChart.svg(compared, scale == null ? 0 : scale));
     }
-    return isGood ? Exit.DONE.code() : Exit.FAILED.code();
   }
 
   /** Creates the JVM caches first, as in production. Without them, the first failover is slower. */
@@ -159,25 +312,13 @@ final class FailoverBench implements Callable<Integer> {
     }
   }
 
-  private static LocalClusterLayout.Spec in(Path directory, LocalClusterLayout.Spec spec) {
+  private static LocalClusterLayout.Spec in(String directory, LocalClusterLayout.Spec spec) {
     return new LocalClusterLayout.Spec(
-        directory, spec.binDir(), spec.user(), spec.nodes(), spec.isAsync());
-  }
-
-  private List<Trial.Result> measure(FaultScenario scenario, ClusterUnderTest testbed)
-      throws SQLException {
-    List<Trial.Result> results = new ArrayList<>();
-
-    try (Trial trial = Trial.prepare(testbed)) {
-      for (int i = 1; i <= trials; i++) {
-        trial.arrange(scenario);
-        IdleMachineWait.await();
-        Trial.Result result = trial.run(scenario);
-        results.add(result);
-        out.printf("%s %2d: %s%n", scenario, i, result);
-      }
-    }
-    return results;
+        spec.directory().resolve(directory),
+        spec.binDir(),
+        spec.user(),
+        spec.nodes(),
+        spec.isAsync());
   }
 
   private String command() {

@@ -10,8 +10,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 
@@ -35,5 +37,26 @@ final class FailoverBenchTest {
             CommandFailure.class, failure -> assertThat(failure.exit()).isEqualTo(Exit.USAGE))
         .hasMessageContaining(folder.toString());
     assertThat(letter).hasContent("dear");
+  }
+
+  @Test
+  void aMissingProgramOfPatroniNamesItsPackages() {
+    assertThatThrownBy(() -> PatroniCluster.require("no-such-patroni"))
+        .isInstanceOf(CommandFailure.class)
+        .hasMessageStartingWith("no-such-patroni is not installed: sudo apt-get install patroni");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--pgbench-scale=0, --pgbench-scale takes a number",
+    "--scenario=FREEZE --patroni, need crash",
+    "--chart=no/such/chart.svg, create its directory"
+  })
+  void refusesWrongOptionsBeforeItMeasures(String options, String message) {
+    FailoverBench bench = CommandLine.populateCommand(new FailoverBench(), options.split(" "));
+
+    assertThatThrownBy(bench::call)
+        .isInstanceOf(CommandFailure.class)
+        .hasMessageContaining(message);
   }
 }

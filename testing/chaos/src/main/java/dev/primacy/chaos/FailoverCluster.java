@@ -1,0 +1,30 @@
+package dev.primacy.chaos;
+
+import dev.primacy.api.v1.OperationRecord;
+import dev.primacy.chaos.ClusterUnderTest.Repair;
+import dev.primacy.operatorclient.ConnectionString;
+import java.time.Duration;
+import java.util.Optional;
+
+/** What a {@link Trial} needs of a cluster, whichever failover tool runs it. */
+public interface FailoverCluster {
+
+  ConnectionString connectionString();
+
+  /** Waits until all is well, with the primary on the host where the scenario needs it. */
+  void arrange(FaultScenario scenario, Duration limit);
+
+  Repair inject(FaultScenario scenario);
+
+  /** Waits until all standbys stream, and the cluster would survive the next fault. */
+  void awaitSteady(Duration limit);
+
+  /** Waits until the consensus group has a leader; false if that takes too long. */
+  boolean awaitLeader(Duration limit);
+
+  /** Returns a number that rises with each change of primary. */
+  long epoch();
+
+  /** Returns the record of the last change of primary; empty if the tool keeps none. */
+  Optional<OperationRecord> lastOperation();
+}

@@ -1,0 +1,238 @@
+package dev.primacy.chaos.bench;
+
+import com.google.gson.JsonObject;
+import dev.primacy.api.v1.OperationRecord;
+import dev.primacy.chaos.ClusterUnderTest.Repair;
+import dev.primacy.chaos.FailoverCluster;
+import dev.primacy.chaos.FaultScenario;
+import dev.primacy.chaos.HostNetworkNamespaces;
+import dev.primacy.chaos.OwnNetwork;
+import dev.primacy.chaos.SetupCommand;
+import dev.primacy.localcluster.LocalClusterLayout;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.ConnectionString;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
+import java.io.IOException;
+import java.net.http.HttpClient;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** A cluster under Patroni and etcd, on the same simulated hosts as one under Primacy. */
+final class PatroniCluster implements FailoverCluster, AutoCloseable {
+
+  /** The faults that {@link #inject} can cause. */
+  static final List<FaultScenario> SCENARIOS =
+      List.of(FaultScenario.CRASH, FaultScenario.POWER_LOST, FaultScenario.SWITCHOVER);
+
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+  private static final Duration LIMIT = Duration.ofMinutes(1);
+
+  private final LocalClusterLayout.Spec spec;
+  private final HostNetworkNamespaces networks;
+  private final List<PatroniHost> hosts;
+  private final String password = UUID.randomUUID().toString();
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  /** Creates the hosts, but starts nothing on them. */
+  PatroniCluster(LocalClusterLayout.Spec spec) {
+    this.spec = spec;
+    this.networks = HostNetworkNamespaces.make(spec.nodes());
+    this.hosts =
+        IntStream.range(0, spec.nodes())
+            .mapToObj(number -> new PatroniHost(spec, networks, number, http))
+            .toList();
+  }
+
+  /** Returns the versions of Patroni and etcd, or fails if they cannot run here. */
+  static String requireVersions() {
+    String versions = "Patroni %s with etcd %s".formatted(version("patroni"), version("etcd"));
+    OwnNetwork.obstacle()
+        .ifPresent(why -> {
+          throw new CommandFailure(Exit.CONFIGURATION, "--patroni cannot be used: " + why);
+        });
+    return versions;
+  }
+
+  private static String version(String program) {
+    ProgramRunner.Ended ended =
+        ProgramRunner.run(List.of(require(program).toString(), "--version"), "", LIMIT);
+    if (!ended.succeeded()) {
+      throw missing(program + " does not run (" + ended.lastLine() + ")");
+    }
+    return ended.output().lines().findFirst().orElse("").replaceFirst(".* ", "");
+  }
+
+  static Path require(String program) {
+    return ProgramRunner.find(program).orElseThrow(() -> missing(program + " is not installed"));
+  }
+
+  private static CommandFailure missing(String what) {
+    return new CommandFailure(
+        Exit.CONFIGURATION,
+        what + ": sudo apt-get install patroni python3-etcd etcd-server, or leave out --patroni");
+  }
+
+  /** Starts all processes, and creates the application's role and database. */
+  void start(Duration limit) throws IOException, SQLException {
+    for (PatroniHost host : hosts) {
+      host.configure(hosts, password);
+    }
+    String directory = spec.directory().toString();
+    SetupCommand.require(List.of("chmod", "700", directory), "");
+    SetupCommand.require(List.of("chown", "-R", spec.user().name(), directory), "");
+    hosts.forEach(PatroniHost::startEtcd);
+    var _ = await("etcd to elect a leader", limit, this::etcdLeader);
+    hosts.forEach(PatroniHost::startPatroni);
+    awaitSteady(limit);
+    String url = "jdbc:postgresql://%s/postgres".formatted(withRole("primary").postgres());
+    try (Connection connection = DriverManager.getConnection(url, PatroniHost.SUPERUSER, password);
+        Statement statement = connection.createStatement()) {
+      String name = LocalClusterLayout.APPLICATION;
+      statement.execute("create role %s login password '%s'".formatted(name, password));
+      statement.execute("create database %s owner %s".formatted(name, name));
+    }
+  }
+
+  @Override
+  public ConnectionString connectionString() {
+    return new ConnectionString(
+        hosts.stream().map(PatroniHost::postgres).toList(),
+        LocalClusterLayout.APPLICATION,
+        LocalClusterLayout.APPLICATION,
+        password);
+  }
+
+  /** Keeps etcd's leader away from the primary, as the managers' leader is under Primacy. */
+  @Override
+  public void arrange(FaultScenario scenario, Duration limit) {
+    awaitSteady(limit);
+    PatroniHost primary = withRole("primary");
+    if (primary.leadsEtcd()) {
+      primary.transferEtcdLeadership(withRole("asynchronous"));
+      awaitSteady(limit);
+    }
+  }
+
+  @Override
+  public Repair inject(FaultScenario scenario) {
+    PatroniHost primary = withRole("primary");
+    return switch (scenario) {
+      case CRASH -> {
+        primary.crashServer();
+        yield () -> {};
+      }
+      case POWER_LOST -> cutPower(primary);
+      case SWITCHOVER -> {
+        primary.switchover(withRole("synchronous"));
+        yield () -> {};
+      }
+      default -> throw new IllegalArgumentException("no such fault for Patroni: " + scenario);
+    };
+  }
+
+  private Repair cutPower(PatroniHost host) {
+    HostNetworkNamespaces.Cut cut =
+        networks.cut(host.number(), HostNetworkNamespaces.Direction.BOTH);
+    host.kill();
+    return () -> {
+      cut.close();
+      host.startEtcd();
+      var _ = await("etcd to start", LIMIT, host::etcd);
+      host.startPatroni();
+    };
+  }
+
+  @Override
+  public void awaitSteady(Duration limit) {
+    var _ =
+        await(
+            "all of Patroni's nodes to stream",
+            limit,
+            () ->
+                statusOfPrimary()
+                    .filter(status -> streaming(status) == hosts.size() - 1)
+                    .filter(
+                        _ -> find("synchronous").isPresent() && find("asynchronous").isPresent())
+                    .filter(_ -> hosts.stream().allMatch(host -> host.etcd().isPresent())));
+  }
+
+  private static long streaming(JsonObject primary) {
+    return Stream.ofNullable(primary.getAsJsonArray("replication"))
+        .flatMap(standbys -> standbys.asList().stream())
+        .filter(standby -> standby.getAsJsonObject().get("state").getAsString().equals("streaming"))
+        .count();
+  }
+
+  private Optional<JsonObject> statusOfPrimary() {
+    return hosts.stream().flatMap(host -> host.check("primary").stream()).findFirst();
+  }
+
+  private Optional<PatroniHost> find(String role) {
+    return hosts.stream().filter(host -> host.check(role).isPresent()).findFirst();
+  }
+
+  private PatroniHost withRole(String role) {
+    return await("a node of Patroni to be " + role, LIMIT, () -> find(role));
+  }
+
+  private Optional<PatroniHost> etcdLeader() {
+    return hosts.stream().filter(PatroniHost::leadsEtcd).findFirst();
+  }
+
+  @Override
+  public boolean awaitLeader(Duration limit) {
+    return poll(limit, this::etcdLeader).isPresent();
+  }
+
+  /** Returns the primary's timeline. */
+  @Override
+  public long epoch() {
+    return await("Patroni's primary", LIMIT, this::statusOfPrimary).get("timeline").getAsLong();
+  }
+
+  @Override
+  public Optional<OperationRecord> lastOperation() {
+    return Optional.empty();
+  }
+
+  private <T> T await(String what, Duration limit, Supplier<Optional<T>> question) {
+    return poll(limit, question)
+        .orElseThrow(() ->
+            new CommandFailure(
+                Exit.FAILED,
+                "gave up after waiting %d s for %s; the logs are in %s"
+                    .formatted(limit.toSeconds(), what, spec.directory())));
+  }
+
+  private static <T> Optional<T> poll(Duration limit, Supplier<Optional<T>> question) {
+    Deadline deadline = Deadline.in(limit);
+    Optional<T> answer = question.get();
+    while (answer.isEmpty() && !deadline.hasPassed()) {
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+      answer = question.get();
+    }
+    return answer;
+  }
+
+  /** Stops all processes. The files stay. It may be called twice. */
+  @Override
+  public void close() {
+    hosts.forEach(PatroniHost::stop);
+    networks.close();
+    http.shutdownNow();
+  }
+}

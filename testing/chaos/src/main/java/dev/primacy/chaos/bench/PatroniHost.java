@@ -1,0 +1,275 @@
+package dev.primacy.chaos.bench;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.primacy.core.id.Address;
+import dev.primacy.localcluster.HostPlacement;
+import dev.primacy.localcluster.LocalClusterLayout;
+import dev.primacy.localcluster.NodePostgres;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.ProgramRunner;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** One host of a {@link PatroniCluster}: a member of etcd, Patroni, and its PostgreSQL server. */
+final class PatroniHost {
+
+  static final String SUPERUSER = "postgres";
+
+  /** The settings that decide how soon Patroni acts, and what it may lose. */
+  static final List<String> SETTINGS =
+      List.of(
+          "ttl: 7",
+          "loop_wait: 1",
+          "retry_timeout: 3",
+          "primary_start_timeout: 0",
+          "synchronous_mode: true",
+          "synchronous_mode_strict: true",
+          // A synchronous standby has every commit, so its lag should never hold up a failover.
+          "maximum_lag_on_failover: 1073741824");
+
+  /**
+   * Patroni creates the standbys' slots seconds after a promotion, and commits would wait for that.
+   */
+  static final String WITHOUT_SLOTS = "use_slots: false";
+
+  private static final int POSTGRES = 15_431;
+  private static final int REST = 8008;
+  private static final int ETCD_CLIENTS = 2379;
+  private static final int ETCD_PEERS = 2380;
+  private static final int OK = 200;
+  private static final Duration ANSWER = Duration.ofSeconds(2);
+  private static final Duration ORDER = Duration.ofMinutes(1);
+
+  private final LocalClusterLayout.Spec spec;
+  private final HostPlacement placement;
+  private final int number;
+  private final HttpClient http;
+  private final List<Process> daemons = new ArrayList<>(); // guarded by this
+
+  PatroniHost(LocalClusterLayout.Spec spec, HostPlacement placement, int number, HttpClient http) {
+    this.spec = spec;
+    this.placement = placement;
+    this.number = number;
+    this.http = http;
+  }
+
+  int number() {
+    return number;
+  }
+
+  String name() {
+    return "n" + (number + 1);
+  }
+
+  Address postgres() {
+    return placement.address(number, POSTGRES);
+  }
+
+  private String url(int port) {
+    return "http://" + placement.address(number, port);
+  }
+
+  private Path file(String name) {
+    return spec.directory().resolve(name()).resolve(name);
+  }
+
+  /** Writes the configuration of etcd and Patroni. */
+  void configure(List<PatroniHost> all, String password) throws IOException {
+    Files.createDirectories(spec.directory().resolve(name()));
+    Files.writeString(file("etcd.yaml"), etcdConfiguration(all));
+    Files.writeString(file("patroni.yaml"), patroniConfiguration(password));
+  }
+
+  private String etcdConfiguration(List<PatroniHost> all) {
+    return """
+    name: %1$s
+    data-dir: "%2$s"
+    listen-client-urls: %3$s
+    advertise-client-urls: %3$s
+    listen-peer-urls: %4$s
+    initial-advertise-peer-urls: %4$s
+    initial-cluster: %5$s
+    enable-grpc-gateway: true
+    """
+        .formatted(
+            name(),
+            file("etcd"),
+            url(ETCD_CLIENTS),
+            url(ETCD_PEERS),
+            all.stream()
+                .map(host -> host.name() + "=" + host.url(ETCD_PEERS))
+                .collect(Collectors.joining(",")));
+  }
+
+  /**
+   * PostgreSQL gets the settings that it has under Primacy. With {@code use_proxies}, Patroni asks
+   * only the etcd on its own host, and so never waits for a lost one.
+   */
+  private String patroniConfiguration(String password) {
+    return """
+    scope: demo
+    name: %1$s
+    restapi: {listen: "%2$s", connect_address: "%2$s"}
+    etcd3: {hosts: "%3$s", use_proxies: true}
+    watchdog: {mode: "off"}
+    bootstrap:
+      initdb: [data-checksums, encoding: UTF8]
+      dcs: {%4$s, postgresql: {%11$s, use_pg_rewind: true, parameters: {max_connections: 50, wal_keep_size: 1GB}}}
+    postgresql:
+      bin_dir: "%5$s"
+      data_dir: "%6$s"
+      pgpass: "%7$s"
+      listen: "%8$s"
+      connect_address: "%8$s"
+      authentication:
+        superuser: {username: %9$s, password: "%10$s"}
+        replication: {username: replication, password: "%10$s"}
+      parameters: {shared_buffers: 32MB, wal_retrieve_retry_interval: 100ms, unix_socket_directories: ""}
+      pg_hba: [host all all samenet scram-sha-256, host replication all samenet scram-sha-256]
+      remove_data_directory_on_rewind_failure: true
+    """
+        .formatted(
+            name(),
+            placement.address(number, REST),
+            placement.address(number, ETCD_CLIENTS),
+            String.join(", ", SETTINGS),
+            spec.binDir(),
+            file("data"),
+            file("pgpass"),
+            postgres(),
+            SUPERUSER,
+            password,
+            WITHOUT_SLOTS);
+  }
+
+  void startEtcd() {
+    start("etcd", "--config-file", file("etcd.yaml").toString());
+  }
+
+  void startPatroni() {
+    start("patroni", file("patroni.yaml").toString());
+  }
+
+  private synchronized void start(String program, String... arguments) {
+    List<String> command = new ArrayList<>(placement.prefix(number));
+    command.addAll(spec.user().run(List.of(PatroniCluster.require(program).toString())));
+    command.addAll(List.of(arguments));
+    try {
+      daemons.add(
+          new ProgramRunner(command)
+              .withOnly(Map.of("PATH", "/usr/bin:/bin", "LC_ALL", "C.UTF-8"))
+              .inRootDirectory()
+              .start(file(program + ".log")));
+    } catch (IOException e) {
+      throw new CommandFailure(Exit.FAILED, "cannot start %s: %s".formatted(program, e));
+    }
+  }
+
+  void crashServer() {
+    NodePostgres.postmaster(file("data")).orElseThrow().destroyForcibly();
+  }
+
+  /** Kills all processes of this host. */
+  synchronized void kill() {
+    Stream.concat(
+            daemons.stream().map(Process::toHandle), NodePostgres.postmaster(file("data")).stream())
+        .flatMap(process -> Stream.concat(Stream.of(process), process.descendants()))
+        .toList()
+        .forEach(ProcessHandle::destroyForcibly);
+    daemons.forEach(daemon -> daemon.onExit().join());
+    daemons.clear();
+  }
+
+  /** Also removes the shared memory that a killed server leaves. */
+  void stop() {
+    kill();
+    NodePostgres.stop(spec.binDir(), spec.user(), file("data"));
+  }
+
+  /** Returns Patroni's status if this health check passes, such as {@code primary}. */
+  Optional<JsonObject> check(String role) {
+    return json(request(REST, "/" + role).timeout(ANSWER));
+  }
+
+  /** Orders a switchover from this host, and waits for Patroni's answer. */
+  void switchover(PatroniHost to) {
+    order(
+        REST,
+        "/switchover",
+        "{\"leader\": \"%s\", \"candidate\": \"%s\"}".formatted(name(), to.name()));
+  }
+
+  /** Returns the status of this host's etcd; empty unless it knows a leader. */
+  Optional<JsonObject> etcd() {
+    return json(post(ETCD_CLIENTS, "/v3/maintenance/status", "{}").timeout(ANSWER))
+        .filter(status -> status.has("leader"));
+  }
+
+  boolean leadsEtcd() {
+    return etcd().filter(s -> s.get("leader").getAsString().equals(memberId(s))).isPresent();
+  }
+
+  void transferEtcdLeadership(PatroniHost to) {
+    order(
+        ETCD_CLIENTS,
+        "/v3/maintenance/transfer-leadership",
+        "{\"targetID\": \"%s\"}".formatted(memberId(to.etcd().orElseThrow())));
+  }
+
+  private static String memberId(JsonObject status) {
+    return status.getAsJsonObject("header").get("member_id").getAsString();
+  }
+
+  private HttpRequest.Builder request(int port, String path) {
+    return HttpRequest.newBuilder(URI.create(url(port) + path));
+  }
+
+  private HttpRequest.Builder post(int port, String path, String body) {
+    return request(port, path).POST(HttpRequest.BodyPublishers.ofString(body));
+  }
+
+  private void order(int port, String path, String body) {
+    Optional<HttpResponse<String>> answer = send(post(port, path, body).timeout(ORDER));
+    if (answer.filter(a -> a.statusCode() == OK).isEmpty()) {
+      throw new CommandFailure(
+          Exit.FAILED,
+          "%s on %s failed: %s; the logs are in %s"
+              .formatted(
+                  path,
+                  name(),
+                  answer.map(HttpResponse::body).orElse("no answer"),
+                  spec.directory()));
+    }
+  }
+
+  private Optional<JsonObject> json(HttpRequest.Builder request) {
+    return send(request)
+        .filter(answer -> answer.statusCode() == OK)
+        .map(answer -> JsonParser.parseString(answer.body()).getAsJsonObject());
+  }
+
+  private Optional<HttpResponse<String>> send(HttpRequest.Builder request) {
+    try {
+      return Optional.of(http.send(request.build(), HttpResponse.BodyHandlers.ofString()));
+    } catch (IOException e) {
+      return Optional.empty();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CommandFailure(Exit.FAILED, "interrupted");
+    }
+  }
+}

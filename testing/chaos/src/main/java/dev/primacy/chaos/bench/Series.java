@@ -1,0 +1,61 @@
+package dev.primacy.chaos.bench;
+
+import dev.primacy.chaos.FaultScenario;
+import dev.primacy.chaos.Trial;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * All trials of one fault, with one failover tool and one load.
+ *
+ * @param rates pgbench's transactions per second before each fault; empty at rest
+ */
+record Series(
+    FaultScenario scenario, Load load, Tool tool, List<Trial.Result> trials, List<Long> rates) {
+
+  static final Comparator<Series> ORDER =
+      Comparator.comparing(Series::load)
+          .thenComparing(Series::scenario)
+          .thenComparing(Series::tool);
+
+  /** What the database does besides the writer's commits. */
+  enum Load {
+    AT_REST,
+    BUSY;
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    }
+  }
+
+  /** The failover tool that runs the cluster. */
+  enum Tool {
+    PRIMACY,
+    PATRONI;
+
+    @Override
+    public String toString() {
+      return name().charAt(0) + name().substring(1).toLowerCase(Locale.ROOT);
+    }
+  }
+
+  List<Long> millis() {
+    return trials.stream().map(trial -> trial.figure().toMillis()).sorted().toList();
+  }
+
+  int acknowledged() {
+    return trials.stream().mapToInt(Trial.Result::acknowledged).sum();
+  }
+
+  int lost() {
+    return trials.stream().mapToInt(Trial.Result::lost).sum();
+  }
+
+  /** Returns the lower of the two middle values if their number is even. */
+  static long median(Collection<Long> figures) {
+    return figures.stream().sorted().skip((figures.size() - 1) / 2).findFirst().orElse(0L);
+  }
+}

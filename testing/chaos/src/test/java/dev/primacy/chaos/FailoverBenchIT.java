@@ -1,0 +1,46 @@
+package dev.primacy.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The short form of {@code primacy-bench failover}, with real Patroni, etcd and pgbench. */
+class FailoverBenchIT {
+
+  @Test
+  void oneCommandMeasuresBothToolsAtRestAndBusy(@TempDir Path home) throws IOException {
+    Path page = Files.createDirectory(home.resolve("reference")).resolve("page.md");
+    Path chart = home.resolve("chart.svg");
+
+    try (Run.Started bench =
+        Run.startBench(
+            home,
+            "failover",
+            "--scenario=switchover",
+            "--trials=1",
+            "--without-floor",
+            "--patroni",
+            "--pgbench-scale=1",
+            "--report=" + page,
+            "--chart=" + chart)) {
+      Run run = bench.end(Duration.ofMinutes(8));
+      assertThat(run.exit()).as("%s", run).isZero();
+    }
+
+    assertThat(Files.readAllLines(page))
+        .filteredOn(line -> line.matches(".*\\| write gap \\| 1( \\| [1-9]\\d*){4} \\| 0 \\|"))
+        .map(line -> line.substring(0, line.indexOf(" | write gap")))
+        .containsExactly(
+            "| at rest | switchover | Primacy",
+            "| at rest | switchover | Patroni",
+            "| busy | switchover | Primacy",
+            "| busy | switchover | Patroni");
+    assertThat(page).content().contains("](../chart.svg)");
+    assertThat(Files.readAllLines(chart)).filteredOn(line -> line.startsWith("<rect")).hasSize(4);
+  }
+}
