@@ -122,7 +122,7 @@ public final class HostWatchdog implements AutoCloseable {
       return;
     }
     LOGGER.info(
-        "the watchdog {} is armed: it resets this host if PostgreSQL still runs {} after the end of its lease",
+        "the watchdog {} is armed: it resets this host if the agent stalls, or PostgreSQL outlives its lease, for {}",
         settings.device(),
         Units.formatTime(granted));
   }

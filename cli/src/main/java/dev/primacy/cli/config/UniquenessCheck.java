@@ -40,8 +40,16 @@ final class UniquenessCheck {
       for (String host : agent.postgres().listenHosts()) {
         once.take(new Address(host, agent.postgres().listen().port()), node + ": postgres.listen");
       }
+      agent.watchdog().ifPresent(own -> once.take(oneName(own.device()), node + ": watchdog"));
       once.takeNode(agent, node);
     }
+  }
+
+  /**
+   * After a crash, one agent would disarm the watchdog on which the lease of another one relies.
+   */
+  private static Path oneName(Path watchdog) {
+    return watchdog.endsWith("watchdog") ? watchdog.resolveSibling("watchdog0") : watchdog;
   }
 
   private void takeNode(AgentSettings agent, String owner) {

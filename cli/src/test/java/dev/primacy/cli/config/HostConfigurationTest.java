@@ -163,6 +163,15 @@ final class HostConfigurationTest {
     assertThat(good(HostConfiguration.agents(both, Map.of())))
         .extracting(agent -> agent.node().name())
         .containsExactly("pg1", "pg2");
+
+    Path shared =
+        write(
+            "insecure_network: accepted\nagents:\n"
+                + first.replaceFirst("( +)state_dir", "$1watchdog: {device: /dev/watchdog}\n$0")
+                + second.replaceFirst("( +)state_dir", "$1watchdog: {device: /dev/watchdog0}\n$0"));
+    assertThat(HostConfiguration.agents(shared, Map.of()))
+        .asString()
+        .contains("/dev/watchdog0 is used twice");
   }
 
   @Test

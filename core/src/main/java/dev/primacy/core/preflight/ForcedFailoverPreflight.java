@@ -8,6 +8,7 @@ import dev.primacy.core.candidate.UnfollowedPrimary;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
@@ -147,7 +148,17 @@ public record ForcedFailoverPreflight(
   }
 
   private static Fencing fencing(ClusterView view, NodeId primary, CandidateProof proof) {
-    if (proof.fences(Optional.empty()).isPresent() || view.report(primary).isPresent()) {
+    // A fence command that has yet to run does not count: the operator has not asked for that.
+    boolean fenced =
+        proof
+            .fences(Optional.empty())
+            .filter(all ->
+                all.stream()
+                    .allMatch(f ->
+                        !(f instanceof FencingEvidence.HostOff)
+                            || view.hostFences().isOff(f.primary())))
+            .isPresent();
+    if (fenced || view.report(primary).isPresent()) {
       return Fencing.PROVABLE;
     }
     return OperatorEvidence.isSeenAlive(view, primary)

@@ -19,6 +19,7 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.preflight.ForcedFailoverPreflight;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.NoActionReason;
 import java.time.Duration;
@@ -76,6 +77,14 @@ final class FenceAttemptsTest {
     silentPrimary(Policy.ASYNC.withLossBound(11_999));
     begin();
     assertThat(requests()).isEmpty();
+  }
+
+  @Test
+  void aForcedFailoverDoesNotCountOnIt() {
+    silentPrimary(POLICY);
+    report("b");
+    assertThat(ForcedFailoverPreflight.of(controller.view(now), new NodeId("b")).fencing())
+        .isEqualTo(ForcedFailoverPreflight.Fencing.NEEDS_STATEMENT);
   }
 
   @Test

@@ -4,6 +4,7 @@ import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.consensus.SubmissionResult;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.Node;
+import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.control.ControllerOutput.SwitchOff;
 import dev.primacy.core.id.ClusterId;
@@ -14,10 +15,13 @@ import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.config.ManagerSettings.Fence;
 import dev.primacy.os.Deadline;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -37,6 +41,8 @@ public final class FenceRunner implements AutoCloseable {
   private final ReplicatedLog<?, AllClusters, ?> log;
   private final BiConsumer<ClusterId, ControllerInput> inbox;
   private final Set<Run> wanted = ConcurrentHashMap.newKeySet();
+  // The nodes of all clusters whose hosts may go off, or are off and not missed yet.
+  private final Map<Run, NodeSettings> goingOff = new ConcurrentHashMap<>();
 
   public FenceRunner(
       ManagerSettings settings,
@@ -94,6 +100,8 @@ public final class FenceRunner implements AutoCloseable {
 
   private void ended(Run run, Optional<String> failure) {
     boolean cancelled = !wanted.remove(run);
+    CompletableFuture.delayedExecutor(ManagersBesideHost.SILENT_MILLIS, TimeUnit.MILLISECONDS)
+        .execute(() -> goingOff.remove(run));
     if (failure.isEmpty()) {
       say(run, Level.WARN, "the host of %s is off; switch it on again when a new primary serves");
     } else if (cancelled) {
@@ -134,11 +142,15 @@ public final class FenceRunner implements AutoCloseable {
             .filter(state ->
                 state.operation() instanceof Operation.ChoosingPrimary && !state.isPaused())
             .flatMap(state -> state.nodes().find(run.request().node()));
-    if (node.isEmpty()) {
-      return Optional.of("it was not run, because this manager no longer leads that failover");
-    }
-    ManagersBesideHost others =
-        ManagersBesideHost.of(settings.id(), log.status().members(), node.get().settings());
+    return node.isEmpty()
+        ? Optional.of("it was not run, because this manager no longer leads that failover")
+        : reserveHost(run, node.get().settings());
+  }
+
+  /** Returns why the managers cannot do without that host. Otherwise it counts as off from now. */
+  private synchronized Optional<String> reserveHost(Run run, NodeSettings node) {
+    List<NodeSettings> off = Stream.concat(goingOff.values().stream(), Stream.of(node)).toList();
+    ManagersBesideHost others = ManagersBesideHost.of(settings.id(), log.status().members(), off);
     if (!others.areMajority()) {
       return Optional.of(
           "it was not run, because without the manager on that host no majority would be left; start the missing manager");
@@ -149,6 +161,7 @@ public final class FenceRunner implements AutoCloseable {
       return Optional.of(
           "it was not run, because the leading manager runs on that host, and first transfers its leadership");
     }
+    goingOff.put(run, node);
     return Optional.empty();
   }
 

@@ -4,25 +4,26 @@ import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
+import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The managers that would still work if a node's host were switched off.
+ * The managers that would still work if the hosts of some nodes were switched off.
  *
  * @param all the size of the group
  */
 record ManagersBesideHost(List<ManagerId> working, int all) {
 
-  private static final long SILENT_MILLIS = 3_000;
+  static final long SILENT_MILLIS = 3_000;
 
   static ManagersBesideHost of(
-      ManagerId leader, List<LogStatus.Member> members, NodeSettings node) {
+      ManagerId leader, List<LogStatus.Member> members, Collection<NodeSettings> nodes) {
     return new ManagersBesideHost(
         members.stream()
             .filter(m ->
                 m.id().equals(leader) || m.silentMillis().orElse(Long.MAX_VALUE) < SILENT_MILLIS)
-            .filter(m -> !isOnHostOf(node, m))
+            .filter(m -> nodes.stream().noneMatch(node -> isOnHostOf(node, m)))
             .map(LogStatus.Member::id)
             .toList(),
         members.size());

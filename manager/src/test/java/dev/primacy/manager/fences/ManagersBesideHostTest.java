@@ -17,7 +17,7 @@ final class ManagersBesideHostTest {
     return ManagersBesideHost.of(
         new ManagerId(leader),
         List.of(member(1, 0), member(2, 0), member(3, thirdSilentMillis)),
-        ON_HOST_1);
+        List.of(ON_HOST_1));
   }
 
   private static LogStatus.Member member(int number, long silentMillis) {
@@ -40,5 +40,12 @@ final class ManagersBesideHostTest {
   @Test
   void theyAreNoMajorityIfAnotherManagerIsMissing() {
     assertThat(seenBy("m2", 60_000).areMajority()).isFalse();
+  }
+
+  @Test
+  void theyAreNoMajorityIfAnotherCommandSwitchesOffASecondHost() {
+    var members = List.of(member(1, 0), member(2, 0), member(3, 0));
+    var nodes = List.of(ON_HOST_1, NodeSettings.at("pg2:5432"));
+    assertThat(ManagersBesideHost.of(new ManagerId("m3"), members, nodes).areMajority()).isFalse();
   }
 }
