@@ -1,6 +1,5 @@
-package dev.primacy.agent.logical;
+package dev.primacy.agent.lifecycle;
 
-import dev.primacy.agent.lifecycle.ServerStopper;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
@@ -15,13 +14,16 @@ import java.util.List;
  * longer advance them, so they would keep WAL. It refuses to drop them while the server runs.
  */
 public record SynchronizedCopies(LocalInstance instance) {
+  // An invalid copy keeps no WAL. Columns that older versions lack are read from JSON.
+  private static final String COPIES =
+      """
+      select slot_name from pg_replication_slots s, to_jsonb(s) j
+      where (j->>'synced')::bool and not temporary and j->>'invalidation_reason' is null order by 1
+      """;
+
   /** Is done if there are none. Otherwise the server ends, and is attached after its next start. */
   public EffectOutcome remove(Deadline deadline) throws IOException, SQLException {
-    List<String> names =
-        LogicalSlot.ready(
-            LogicalSlot.read(instance.session().connection()).stream()
-                .filter(LogicalSlot::synced)
-                .toList());
+    List<String> names = instance.session().query(COPIES, row -> row.getString(1));
     if (names.isEmpty() || !instance.state().inRecovery()) {
       return EffectOutcome.DONE;
     }
