@@ -4,6 +4,7 @@ import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.AgentServiceGrpc;
+import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.KeptRecord;
 import dev.primacy.api.v1.ManagerMessage;
@@ -102,6 +103,10 @@ public final class CallingAgent {
         AgentMessage.newBuilder()
             .setReport(ReportMapper.write(report, ServerDetails.getDefaultInstance()))
             .build());
+  }
+
+  public void report(CertificateStatus certificate) {
+    requests.onNext(AgentMessage.newBuilder().setCertificate(certificate).build());
   }
 
   private void answer(TellRecord question) {

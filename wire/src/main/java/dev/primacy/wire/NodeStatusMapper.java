@@ -14,6 +14,7 @@ import dev.primacy.core.cluster.Node;
 import dev.primacy.core.decision.DisplayedNode;
 import dev.primacy.core.decision.ObservedNodes;
 import dev.primacy.core.decision.RemovedWal;
+import dev.primacy.core.document.ConfigurationDiff;
 import dev.primacy.core.events.VerdictText;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
@@ -77,6 +78,9 @@ public final class NodeStatusMapper {
               .setDetails(
                   new ArchiveFindings(view, details).shown(id).toBuilder().clearVerifications());
         });
+    if (builder.hasDetails()) {
+      builder.getDetailsBuilder().getFindingsBuilderList().forEach(NodeStatusMapper::hideSecrets);
+    }
     StandbySettingsCheck.of(view, id)
         .forEach(low -> builder.getDetailsBuilder().addFindings(finding(low)));
     behind(view.state(), detailsOf(id, details))
@@ -99,6 +103,21 @@ public final class NodeStatusMapper {
             standby -> builder.setReplayBacklogBytes(standby.backlog()),
             builder.getDetailsBuilder()::clearReplayPace);
     return builder.build();
+  }
+
+  /** The status also reaches callers that may not read the passwords in the configuration. */
+  private static void hideSecrets(ServerFinding.Builder finding) {
+    switch (finding.getKind()) {
+      case SERVER_FINDING_KIND_OVERRIDDEN,
+          SERVER_FINDING_KIND_RESTART_PENDING,
+          SERVER_FINDING_KIND_UNREADABLE_SETTING -> {
+        String key = "parameters." + finding.getName();
+        finding
+            .setValue(ConfigurationDiff.withoutSecret(key, finding.getValue()))
+            .setOther(ConfigurationDiff.withoutSecret(key, finding.getOther()));
+      }
+      default -> {}
+    }
   }
 
   /**

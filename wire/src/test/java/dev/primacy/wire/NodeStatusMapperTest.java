@@ -7,6 +7,7 @@ import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.core.cluster.RebuildReason;
@@ -17,6 +18,7 @@ import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.preflight.FailoverReadiness;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -25,6 +27,25 @@ final class NodeStatusMapperTest {
 
   private final ClusterBuilder cluster =
       aCluster().withPrimary("a").withNode("b", new ObservedServer.Absent());
+
+  @Test
+  void aFindingShowsNoPassword() {
+    ServerDetails.Builder details = ServerDetails.newBuilder();
+    for (String kind : List.of("OVERRIDDEN", "RESTART_PENDING", "UNREADABLE_SETTING")) {
+      ServerFinding.Builder finding =
+          ServerFinding.newBuilder()
+              .setKind(ServerFindingKind.valueOf("SERVER_FINDING_KIND_" + kind));
+      details.addFindings(
+          finding.setName("archive_command").setValue("planted 1").setOther("planted 2"));
+      details.addFindings(finding.setName("wal_level").setValue("replica").setOther("logical"));
+    }
+    NodeId b = new NodeId("b");
+
+    NodeStatus status =
+        NodeStatusMapper.of(trio().view(), b, Optional.empty(), Map.of(b, details.build()));
+
+    assertThat(status.toString()).contains("archive_command", "logical").doesNotContain("planted");
+  }
 
   @Test
   void aDirectoryThatMustNotBeTouchedIsNamed() {

@@ -12,6 +12,8 @@ import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
+import dev.primacy.tls.CertificateHolder;
+import dev.primacy.tls.CertificateRole;
 import dev.primacy.wire.ReportMapper;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -113,7 +115,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
       case CHECKED, RELOADED, PLANNED ->
           Optional.ofNullable(key)
               .ifPresent(from -> streams.configurations().answered(from, message));
-      case CERTIFICATE -> certificate = Optional.of(message.getCertificate());
+      case CERTIFICATE -> certificateReceived(message.getCertificate());
       case KIND_NOT_SET -> {} // from a newer build
     }
   }
@@ -180,6 +182,15 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     AgentStreams.Key from = key;
     if (from != null) {
       streams.inspections().answered(from, message);
+    }
+  }
+
+  /** An agent speaks only of its own certificate, whichever holder it names. */
+  private void certificateReceived(CertificateStatus status) {
+    AgentStreams.Key from = key;
+    if (from != null) {
+      var holder = new CertificateHolder(CertificateRole.AGENT, from.cluster() + "/" + from.node());
+      certificate = Optional.of(status.toBuilder().setHolder(holder.toString()).build());
     }
   }
 

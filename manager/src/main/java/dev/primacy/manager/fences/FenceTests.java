@@ -8,6 +8,7 @@ import dev.primacy.core.id.ManagerId;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.config.ManagerSettings.Fence;
 import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.tls.CertificateLimits;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -42,15 +43,22 @@ public final class FenceTests {
     this.peers = peers;
   }
 
-  /** Returns the tests of each manager that answers, for one cluster or, without a name, all. */
-  public SortedMap<ManagerId, List<FenceTest>> onAllManagers(String cluster) {
-    TestFencesRequest request = TestFencesRequest.newBuilder().setCluster(cluster).build();
+  /**
+   * Returns the tests of each manager that answers, for one cluster or, without a name, all within
+   * the limits.
+   */
+  public SortedMap<ManagerId, List<FenceTest>> onAllManagers(
+      String cluster, CertificateLimits limits) {
+    TestFencesRequest request =
+        TestFencesRequest.newBuilder()
+            .addAllClusters(cluster.isEmpty() ? limits.clusters() : List.of(cluster))
+            .build();
     CompletableFuture<TestFencesResponse> own =
         CompletableFuture.supplyAsync(() -> here(request), Thread::startVirtualThread);
     SortedMap<ManagerId, List<FenceTest>> all = new TreeMap<>();
     peers
-        .askAll(ManagerServiceGrpc.getTestFencesMethod(), request)
-        .forEach((manager, answer) -> all.put(manager, answer.getTestsList()));
+        .askEach(ManagerServiceGrpc.getTestFencesMethod(), request)
+        .forEach((manager, answer) -> answer.ifPresent(a -> all.put(manager, a.getTestsList())));
     all.put(settings.id(), own.join().getTestsList());
     return all;
   }
@@ -62,7 +70,8 @@ public final class FenceTests {
     List<Fence> fences =
         settings.fences().stream()
             .filter(f ->
-                request.getCluster().isEmpty() || f.cluster().name().equals(request.getCluster()))
+                request.getClustersCount() == 0
+                    || request.getClustersList().contains(f.cluster().name()))
             .toList();
     CompletableFuture.allOf(fences.stream().map(this::start).toArray(CompletableFuture<?>[]::new))
         .completeOnTimeout(null, PATIENCE.toMillis(), TimeUnit.MILLISECONDS)

@@ -118,7 +118,7 @@ public record StatusQueries(
               .map(each -> clusters.snapshot(each.getName()).view())
               .map(view -> CompletableFuture.supplyAsync(() -> warnings(view), threads))
               .toList();
-      var tests = fenceTests.onAllManagers(cluster);
+      var tests = fenceTests.onAllManagers(cluster, CallerCheck.limits());
       for (int i = 0; i < found.size(); i++) {
         ClusterStatus.Builder each = response.getClustersBuilder(i);
         ClusterView view = clusters.snapshot(each.getName()).view();

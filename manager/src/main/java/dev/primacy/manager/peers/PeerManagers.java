@@ -263,46 +263,28 @@ public final class PeerManagers implements AutoCloseable {
   }
 
   /**
-   * Sends a request that changes nothing to each other manager. The answer is empty for a manager
-   * that gives none in time.
+   * Sends a request that changes nothing to all other managers at once. The answer is empty for a
+   * manager that is not connected, or gives none in time.
    */
   public <Q, A> SortedMap<ManagerId, Optional<A>> askEach(
       MethodDescriptor<Q, A> method, Q request) {
-    SortedMap<ManagerId, Optional<A>> answers = new TreeMap<>();
-    for (ManagerId manager : others.addresses().keySet()) {
-      CallOptions options =
-          CallOptions.DEFAULT.withDeadlineAfter(SILENCE_MILLIS, TimeUnit.MILLISECONDS);
-      try {
-        answers.put(
-            manager,
-            Optional.of(
-                ClientCalls.blockingUnaryCall(channelOf(manager), method, options, request)));
-      } catch (StatusRuntimeException e) {
-        answers.put(manager, Optional.empty());
-      }
-    }
-    return answers;
-  }
-
-  /**
-   * Like {@link #askEach}, but asks all at once, and only those that are connected. Returns the
-   * answers that came in time.
-   */
-  public <Q, A> SortedMap<ManagerId, A> askAll(MethodDescriptor<Q, A> method, Q request) {
     CallOptions options =
         CallOptions.DEFAULT.withDeadlineAfter(SILENCE_MILLIS, TimeUnit.MILLISECONDS);
-    SortedMap<ManagerId, A> answers = new ConcurrentSkipListMap<>();
+    SortedMap<ManagerId, Optional<A>> answers = new ConcurrentSkipListMap<>();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       connected()
           .forEach((manager, open) -> {
+            answers.put(manager, Optional.empty());
             if (open) {
               threads.execute(() -> {
                 try {
                   answers.put(
                       manager,
-                      ClientCalls.blockingUnaryCall(channelOf(manager), method, options, request));
+                      Optional.of(
+                          ClientCalls.blockingUnaryCall(
+                              channelOf(manager), method, options, request)));
                 } catch (StatusRuntimeException e) {
-                  // The status names the managers that do not answer.
+                  // Its answer stays empty.
                 }
               });
             }

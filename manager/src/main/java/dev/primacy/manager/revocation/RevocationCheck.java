@@ -4,6 +4,7 @@ import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.tls.CertificateId;
 import java.util.List;
@@ -26,20 +27,36 @@ final class RevocationCheck {
   static Optional<String> ofAgent(
       CertificateId certificate, ClusterView view, List<CertificateStatus> running) {
     ClusterState state = view.state();
-    Optional<NodeId> primary =
-        state.primary().filter(node -> certificate.holder().name().equals(state.id() + "/" + node));
-    if (primary.isEmpty()
+    Optional<NodeId> node =
+        state.nodes().ids().stream()
+            .filter(each -> certificate.holder().name().equals(state.id() + "/" + each))
+            .findFirst();
+    if (node.isEmpty()
         || state.isObserved()
         || state.isPaused()
-        || FAILED.contains(view.judgement().verdict())
         || runsWithoutIt(certificate, running)) {
+      return Optional.empty();
+    }
+    if (changesPrimary(state.operation()) && view.report(node.get()).isPresent()) {
+      return Optional.of(
+          "%1$s is changing its primary, and may need the agent of %2$s for that. Repeat this command afterwards; to see how far it is: primacy explain %1$s"
+              .formatted(state.id(), node.get()));
+    }
+    if (!node.equals(state.primary()) || FAILED.contains(view.judgement().verdict())) {
       return Optional.empty();
     }
     return Optional.of(
         ("%1$s is the primary of %2$s, and could stop if the managers refuse its agent. Give the agent a new certificate"
                 + " (primacy cert issue %3$s), restart it, and repeat this command. If you no longer trust the host,"
                 + " first move the primary (primacy switchover %2$s), or pause the cluster")
-            .formatted(primary.get(), state.id(), certificate.holder()));
+            .formatted(node.get(), state.id(), certificate.holder()));
+  }
+
+  private static boolean changesPrimary(Operation operation) {
+    return operation instanceof Operation.PreparingSwitchover
+        || operation instanceof Operation.StoppingPrimary
+        || operation instanceof Operation.ChoosingPrimary
+        || operation instanceof Operation.Promoting;
   }
 
   /**

@@ -19,6 +19,7 @@ import dev.primacy.core.id.Names;
 import dev.primacy.manager.config.OtherManagers;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.manager.control.UnknownClusterRefusal;
+import dev.primacy.manager.rpc.CallerCheck;
 import dev.primacy.wire.TopologyMapper;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -225,6 +226,10 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
       String name = point.getCluster();
       boolean isWanted = request.getCluster().isEmpty() || request.getCluster().equals(name);
       if (!isWanted || !Names.isName(name) || point.getEpoch() < 0) {
+        continue;
+      }
+      // Otherwise the answer would tell which clusters other owners have.
+      if (!CallerCheck.limits().reaches(name)) {
         continue;
       }
       // A request may name thousands of clusters that do not exist.

@@ -2,9 +2,11 @@ package dev.primacy.manager.agents;
 
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.AllClusters;
@@ -92,6 +94,22 @@ final class AgentStreamsTest {
   @AfterEach
   void stop() {
     server.close();
+  }
+
+  @Test
+  void anAgentCannotReportTheCertificateOfAnotherNode() {
+    CallingAgent agent = agent("b", 1);
+    agent.report(CertificateStatus.newBuilder().setHolder("agent orders/a").build());
+    List<CertificateStatus> known =
+        await()
+            .atMost(SOON, TimeUnit.SECONDS)
+            .until(
+                () -> {
+                  agent.report(ENROLLED, FactsBuilder.facts().build());
+                  return streams.certificates(state.id());
+                },
+                all -> !all.isEmpty());
+    assertThat(known).extracting(CertificateStatus::getHolder).containsExactly("agent orders/b");
   }
 
   @Test

@@ -61,6 +61,15 @@ final class RevocationTest {
   }
 
   @Test
+  void aChangeOfPrimaryKeepsEveryAgentThatStillReports() {
+    cluster.begin().silent("c", 60_000);
+    assertThat(obstacle(PRIMARY, running(PRIMARY, "01"))).isPresent();
+    assertThat(obstacle("agent orders/b", running("agent orders/b", "01"))).isPresent();
+    assertThat(obstacle("agent orders/b", running("agent orders/b", "02"))).isEmpty();
+    assertThat(obstacle("agent orders/c")).isEmpty();
+  }
+
+  @Test
   void aPauseIsTheWayOutIfAThiefHasThePrimarysHost() {
     cluster.paused();
     assertThat(obstacle(PRIMARY, running(PRIMARY, "01"))).isEmpty();

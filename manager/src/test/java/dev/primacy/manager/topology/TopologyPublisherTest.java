@@ -5,17 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.GetTopologyRequest;
 import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
 import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.control.TopologyBuilder;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.manager.WatchingClient;
 import dev.primacy.manager.control.ControlLoop;
 import dev.primacy.manager.rpc.LoopbackServer;
+import dev.primacy.tls.TestCa;
 import io.grpc.BindableService;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
@@ -25,6 +30,7 @@ import io.grpc.stub.ServerCalls;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
@@ -38,6 +44,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests subscribers over real streams. */
 final class TopologyPublisherTest {
@@ -78,6 +85,40 @@ final class TopologyPublisherTest {
     channel.shutdownNow();
     server.close();
     publisher.close();
+  }
+
+  @Test
+  void anOwnerCannotProbeForOtherClusters(@TempDir Path files) throws IOException {
+    ClusterTopology own = TopologyBuilder.of(cluster.view());
+    var request = WatchTopologyRequest.newBuilder();
+    for (int i = 0; i < 40; i++) {
+      ClusterId other = new ClusterId("other-" + i);
+      publisher.publish(
+          new ClusterTopology(
+              other,
+              own.epoch(),
+              own.begun(),
+              own.revision(),
+              own.phase(),
+              own.primary(),
+              own.nodes()));
+      request.addSeenBuilder().setCluster(other.name()).setEpoch(99).setRevision(1L << 50);
+    }
+    TestCa ca = TestCa.create(files);
+    var owner =
+        ConnectionSecurity.toManager(
+            Optional.of(ca.issueAndOpen("clusters/orders.shop/client/app")));
+    try (var secure =
+        new LoopbackServer(List.of(publisher), Optional.of(ca.issueAndOpen("manager/m1")))) {
+      ManagedChannel limited =
+          NettyChannelBuilder.forAddress("127.0.0.1", secure.port(), owner).build();
+      try {
+        assertThat(TopologyServiceGrpc.newBlockingStub(limited).watch(request.build()).hasNext())
+            .isTrue();
+      } finally {
+        limited.shutdownNow();
+      }
+    }
   }
 
   @Test
