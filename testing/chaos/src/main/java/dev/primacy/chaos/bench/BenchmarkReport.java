@@ -135,13 +135,12 @@ record BenchmarkReport(
     `loop_wait` and `retry_timeout` are the lowest that Patroni's current documentation allows, and `ttl` is the lowest that
     fits them: `loop_wait` + 2 × `retry_timeout`. That documentation asks for a `ttl` of at least 20, and the default is 30.
     After a power loss, Patroni waits until `ttl` has run out. By default it also restarts a crashed primary in place.
-    It has `%s`, because with slots its commits wait about two more loops after each promotion. Primacy keeps its slots.
+    It runs without `synchronous_mode_strict`, which is faster: a new primary acknowledges commits before any standby follows it.
+    Primacy's write gap includes the wait for a standby.
 
     """
         .formatted(
-            versions,
-            PatroniHost.SETTINGS.stream().collect(Collectors.joining("`, `", "`", "`")),
-            PatroniHost.WITHOUT_SLOTS);
+            versions, PatroniHost.SETTINGS.stream().collect(Collectors.joining("`, `", "`", "`")));
   }
 
   private static String aboutFloor() {

@@ -60,6 +60,7 @@ final class PatroniCluster implements FailoverCluster, AutoCloseable {
   /** Returns the versions of Patroni and etcd, or fails if they cannot run here. */
   static String requireVersions() {
     String versions = "Patroni %s with etcd %s".formatted(version("patroni"), version("etcd"));
+    var _ = require("tini");
     OwnNetwork.obstacle()
         .ifPresent(why -> {
           throw new CommandFailure(Exit.CONFIGURATION, "--patroni cannot be used: " + why);
@@ -83,7 +84,8 @@ final class PatroniCluster implements FailoverCluster, AutoCloseable {
   private static CommandFailure missing(String what) {
     return new CommandFailure(
         Exit.CONFIGURATION,
-        what + ": sudo apt-get install patroni python3-etcd etcd-server, or leave out --patroni");
+        what
+            + ": sudo apt-get install patroni python3-etcd etcd-server tini, or leave out --patroni");
   }
 
   /** Starts all processes, and creates the application's role and database. */

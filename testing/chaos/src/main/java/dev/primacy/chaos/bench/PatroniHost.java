@@ -37,14 +37,8 @@ final class PatroniHost {
           "retry_timeout: 3",
           "primary_start_timeout: 0",
           "synchronous_mode: true",
-          "synchronous_mode_strict: true",
           // A synchronous standby has every commit, so its lag should never hold up a failover.
           "maximum_lag_on_failover: 1073741824");
-
-  /**
-   * Patroni creates the standbys' slots seconds after a promotion, and commits would wait for that.
-   */
-  static final String WITHOUT_SLOTS = "use_slots: false";
 
   private static final int POSTGRES = 15_431;
   private static final int REST = 8008;
@@ -128,7 +122,7 @@ final class PatroniHost {
     watchdog: {mode: "off"}
     bootstrap:
       initdb: [data-checksums, encoding: UTF8]
-      dcs: {%4$s, postgresql: {%11$s, use_pg_rewind: true, parameters: {max_connections: 50, wal_keep_size: 1GB}}}
+      dcs: {%4$s, postgresql: {use_pg_rewind: true, parameters: {max_connections: 50, wal_keep_size: 1GB}}}
     postgresql:
       bin_dir: "%5$s"
       data_dir: "%6$s"
@@ -152,22 +146,30 @@ final class PatroniHost {
             file("pgpass"),
             postgres(),
             SUPERUSER,
-            password,
-            WITHOUT_SLOTS);
+            password);
   }
 
   void startEtcd() {
-    start("etcd", "--config-file", file("etcd.yaml").toString());
+    start("etcd", List.of(program("etcd"), "--config-file", file("etcd.yaml").toString()));
   }
 
+  /**
+   * Patroni takes a killed postmaster for running until it is reaped. The process 1 of a container
+   * may need seconds for that, so tini does it at once, as systemd would.
+   */
   void startPatroni() {
-    start("patroni", file("patroni.yaml").toString());
+    start(
+        "patroni",
+        List.of(program("tini"), "-s", "--", program("patroni"), file("patroni.yaml").toString()));
   }
 
-  private synchronized void start(String program, String... arguments) {
+  private static String program(String name) {
+    return PatroniCluster.require(name).toString();
+  }
+
+  private synchronized void start(String program, List<String> words) {
     List<String> command = new ArrayList<>(placement.prefix(number));
-    command.addAll(spec.user().run(List.of(PatroniCluster.require(program).toString())));
-    command.addAll(List.of(arguments));
+    command.addAll(spec.user().run(words));
     try {
       daemons.add(
           new ProgramRunner(command)
