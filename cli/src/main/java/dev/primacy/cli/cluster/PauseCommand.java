@@ -115,7 +115,11 @@ public final class PauseCommand extends FormattedCommand {
     ClusterStatus after = awaitAgents(status, answer.getPause());
     print(answer, () -> PauseText.of(name, answer.getPause()));
     if (answer.getLowersDurability()) {
-      context.say("warning: commits now wait for fewer standbys, as synchronous.fallback allows");
+      context.say(
+          "warning: commits now wait for fewer standbys, as synchronous.fallback allows"
+              + (after.getPolicy().getOtherZone()
+                  ? "; if none is left in another zone, synchronous.other_zone is not in force"
+                  : ""));
     }
     if (node != null && !after.getFailoverPossible()) {
       context.say(

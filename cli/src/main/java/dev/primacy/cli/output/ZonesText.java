@@ -19,7 +19,11 @@ final class ZonesText {
     List<String> lines = new ArrayList<>();
     if (cluster.getDurability().getZonePromiseBroken()) {
       lines.add(
-          "synchronous.other_zone is not in force, so the loss of the primary's zone can lose commits. It is in force as soon as a standby in another zone has caught up; start or add one");
+          "synchronous.other_zone is not in force, so %s. It is in force as soon as a standby in another zone has caught up; start or add one"
+              .formatted(
+                  cluster.getDurability().getRequired() == 0
+                      ? "commits wait for no standby, and the loss of the primary alone can lose them"
+                      : "the loss of the primary's zone can lose commits"));
     }
     if (cluster.getPolicy().getOtherZone()) {
       for (String node : nodesWithoutZone(cluster)) {

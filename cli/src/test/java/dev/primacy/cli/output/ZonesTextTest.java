@@ -40,6 +40,14 @@ final class ZonesTextTest {
   }
 
   @Test
+  void aBrokenPromiseSaysIfCommitsWaitForNobody() {
+    cluster.getDurabilityBuilder().setZonePromiseBroken(true).setRequired(0);
+
+    assertThat(ZonesText.problems(cluster.build()).getFirst())
+        .contains("commits wait for no standby");
+  }
+
+  @Test
   void aNodeWithoutAZoneIsAProblem() {
     cluster.addNodesBuilder().setName("n2");
 

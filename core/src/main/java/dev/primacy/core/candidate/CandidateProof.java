@@ -198,6 +198,11 @@ public final class CandidateProof {
     return new CandidateProof(view, candidates, Assumed.LEASES_OVER).fences(reinstated).isPresent();
   }
 
+  /** Returns the same check for other candidates. */
+  CandidateProof among(List<FailoverCandidate> others) {
+    return new CandidateProof(view, others, assumed);
+  }
+
   CandidateProof withHostsOff() {
     return new CandidateProof(view, candidates, Assumed.LEASES_OVER_AND_HOSTS_OFF);
   }

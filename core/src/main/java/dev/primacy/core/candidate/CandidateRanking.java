@@ -65,6 +65,18 @@ public record CandidateRanking(Optional<FailoverCandidate> best, List<RankedCand
     return new CandidateRanking(best, ranking);
   }
 
+  /** Returns the candidates without those that hold more WAL than any that may be promoted. */
+  static List<FailoverCandidate> withoutExcludedAhead(
+      ClusterState state, List<FailoverCandidate> candidates) {
+    List<FailoverCandidate> promotable =
+        candidates.stream()
+            .filter(r -> promotion(state, r.node()) != PromotionPriority.MUST_NOT)
+            .toList();
+    return candidates.stream()
+        .filter(r -> promotable.stream().anyMatch(p -> !p.common().isBefore(r.common())))
+        .toList();
+  }
+
   private static boolean lacksOtherZones(
       ClusterState state, NodeId node, List<FailoverCandidate> candidates) {
     ZonePromise zones = new ZonePromise(state);

@@ -163,15 +163,9 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
           Optional.empty(),
           accepted ? NoActionReason.LOSS_BEYOND_ACCEPTED : NoActionReason.CANDIDATES_INCOMPLETE);
     }
-    CandidateRanking ranking =
-        CandidateRanking.of(
-            view.state(),
-            candidates,
-            begun.preferred().or(() -> FailoverDelay.restarting(view, begun)),
-            view.safeguards());
+    CandidateRanking ranking = rank(view, begun, candidates);
     if (ranking.best().isEmpty()) {
-      return new PrimaryChoiceResult(
-          Optional.empty(), NoActionReason.ONLY_EXCLUDED_NODES_ARE_COMPLETE);
+      return promoteWithoutExcluded(view, begun, candidates, proof);
     }
     PrimaryChoice choice =
         choice(
@@ -184,6 +178,55 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
             completeness.get(),
             ranking.ranking());
     return new PrimaryChoiceResult(Optional.of(choice), NoActionReason.NOTHING_TO_DO);
+  }
+
+  /**
+   * Leaves out the nodes that are ahead but must not be promoted. The others must prove fence and
+   * completeness alone, by a quorum: a loss that the policy or an operator accepts is no reason to
+   * discard commits that a running node holds. Those left out cannot follow, and are rewound.
+   */
+  private static PrimaryChoiceResult promoteWithoutExcluded(
+      ClusterView view,
+      ChoosingPrimary begun,
+      List<FailoverCandidate> candidates,
+      CandidateProof proof) {
+    List<FailoverCandidate> rest = CandidateRanking.withoutExcludedAhead(view.state(), candidates);
+    CandidateRanking ofRest = rank(view, begun, rest);
+    Optional<List<FencingEvidence>> fences = proof.among(rest).fences(Optional.empty());
+    Optional<List<Completeness>> completeness =
+        proof
+            .among(rest)
+            .completeness()
+            .filter(all -> all.stream().allMatch(Completeness.QuorumIntact.class::isInstance));
+    if (ofRest.best().isEmpty() || fences.isEmpty() || completeness.isEmpty()) {
+      return new PrimaryChoiceResult(
+          Optional.empty(), NoActionReason.ONLY_EXCLUDED_NODES_ARE_COMPLETE);
+    }
+    List<RankedCandidate> ranking = new ArrayList<>(ofRest.ranking());
+    candidates.stream()
+        .filter(r -> !rest.contains(r))
+        .forEach(r ->
+            ranking.add(new RankedCandidate(r.node(), r.end(), RankedCandidate.Standing.EXCLUDED)));
+    PrimaryChoice choice =
+        choice(
+            view,
+            begun,
+            PrimaryEpoch.Origin.PROMOTED,
+            ofRest.best().get(),
+            rest,
+            fences.get(),
+            completeness.get(),
+            ranking);
+    return new PrimaryChoiceResult(Optional.of(choice), NoActionReason.NOTHING_TO_DO);
+  }
+
+  private static CandidateRanking rank(
+      ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> candidates) {
+    return CandidateRanking.of(
+        view.state(),
+        candidates,
+        begun.preferred().or(() -> FailoverDelay.restarting(view, begun)),
+        view.safeguards());
   }
 
   private static PrimaryChoice choice(
@@ -215,7 +258,7 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
 
   /**
    * Returns the candidates that are to acknowledge the first commit of the chosen one. Those that
-   * should follow another standby do so only if the rest are too few.
+   * should follow another standby do so only if too few of the rest have caught up.
    */
   public static List<NodeId> followers(
       ClusterView view, FailoverCandidate chosen, List<FailoverCandidate> candidates) {
@@ -225,10 +268,19 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
             .filter(r -> r.fsync() && mayAcknowledge(view, r.node()) && r.isPrefixOf(chosen))
             .map(FailoverCandidate::node)
             .toList();
-    List<NodeId> all = new ZonePromise(view.state()).firstStandbys(chosen.node(), able);
+    List<NodeId> caughtUp =
+        candidates.stream()
+            .filter(
+                r -> chosen.end().lsn().bytesSince(r.end().lsn()) <= view.times().caughtUpBytes())
+            .map(FailoverCandidate::node)
+            .toList();
+    List<NodeId> all =
+        new ZonePromise(view.state()).firstStandbys(chosen.node(), able, caughtUp::contains);
     UpstreamTags tags = new UpstreamTags(view.state().nodes(), chosen.node());
     List<NodeId> untagged = all.stream().filter(node -> tags.of(node).isEmpty()).toList();
-    return untagged.size() >= view.state().policy().required() ? untagged : all;
+    return untagged.stream().filter(caughtUp::contains).count() >= view.state().policy().required()
+        ? untagged
+        : all;
   }
 
   /**

@@ -183,6 +183,11 @@ public record Policy(
         limit -> extra.isPositive() ? longer(limit, SHORTEST_ISOLATION_LIMIT.plus(extra)) : limit);
   }
 
+  /** Whether an operator has given {@code synchronous.fallback} a time. */
+  public boolean hasFallbackTime() {
+    return asyncFallback instanceof AsyncFallbackPolicy.After;
+  }
+
   /** A fallback that no operator has asked for must not end the promise of another zone. */
   public AsyncFallbackPolicy fallbackInForce() {
     return otherZone && asyncFallback instanceof AsyncFallbackPolicy.BySize

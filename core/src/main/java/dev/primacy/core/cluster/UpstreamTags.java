@@ -49,11 +49,7 @@ public record UpstreamTags(Nodes nodes, NodeId primary) {
     Stream<NodeId> siblings =
         nodes.ids().stream()
             .takeWhile(other -> !other.equals(id))
-            .filter(other -> of(other).equals(tag) && zone(other).equals(zone(id)));
+            .filter(other -> of(other).equals(tag) && nodes.zoneOf(other).equals(nodes.zoneOf(id)));
     return Stream.concat(tag.stream(), siblings).distinct().toList();
-  }
-
-  private String zone(NodeId id) {
-    return nodes.find(id).orElseThrow().settings().zone();
   }
 }

@@ -5,6 +5,7 @@ import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * The promise of {@code synchronous.other_zone}: every commit waits for a standby outside the
@@ -29,10 +30,31 @@ public record ZonePromise(ClusterState state) {
     return standbys.stream().filter(standby -> allows(primary, standby)).toList();
   }
 
-  /** Returns those of the standbys that the first rule of a new primary may name. */
-  public List<NodeId> firstStandbys(NodeId primary, List<NodeId> standbys) {
+  /** Whether commits may wait for this standby now: by the promise, or after a fallback. */
+  public boolean allowsNow(NodeId primary, NodeId standby) {
+    return allows(primary, standby) || hasFallenBack();
+  }
+
+  /** Whether commits could wait for this standby, if it were not for its zone. */
+  public boolean keepsOut(NodeId primary, NodeId standby) {
+    return !allows(primary, standby)
+        && state.nodes().find(standby).filter(n -> n.settings().acknowledge()).isPresent();
+  }
+
+  /**
+   * Returns those of the standbys that the first rule of a new primary may name. After a fallback,
+   * only a standby that has caught up brings the promise back.
+   */
+  public List<NodeId> firstStandbys(
+      NodeId primary, List<NodeId> standbys, Predicate<NodeId> isCaughtUp) {
     List<NodeId> allowed = allowed(primary, standbys);
-    return allowed.isEmpty() && hasFallenBack() ? standbys : allowed;
+    if (!hasFallenBack()) {
+      return allowed;
+    }
+    List<NodeId> caughtUp = allowed.stream().filter(isCaughtUp).toList();
+    return caughtUp.isEmpty()
+        ? standbys.stream().filter(standby -> !allowed.contains(standby)).toList()
+        : caughtUp;
   }
 
   /**
@@ -60,7 +82,7 @@ public record ZonePromise(ClusterState state) {
 
   /** Whether the promise is made, but ends when the other zones have been missing for some time. */
   public boolean mayFallBack() {
-    return isMade() && state.policy().asyncFallback() instanceof AsyncFallbackPolicy.After;
+    return isMade() && state.policy().hasFallbackTime();
   }
 
   private boolean isKeptBy(NodeId primary, DurabilityRule rule) {

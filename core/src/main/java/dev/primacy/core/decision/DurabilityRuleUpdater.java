@@ -1,6 +1,7 @@
 package dev.primacy.core.decision;
 
 import static dev.primacy.core.safeguard.Safeguard.BARRIER_BEFORE_ACTIVATION;
+import static dev.primacy.core.safeguard.Safeguard.RULE_NAMES_OTHER_ZONES;
 
 import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.Node;
@@ -79,11 +80,11 @@ final class DurabilityRuleUpdater {
     Optional<LeaseTerms> lease = view.state().policy().leaseFor(wanted);
     Optional<Duration> armed =
         view.report(primaryEpoch.primary()).flatMap(r -> r.facts().watchdog());
-    boolean isOutdated = !lease.map(l -> l.backedBy(armed)).equals(newest.lease());
-    boolean differs =
-        !wanted.equals(newest.rule()) || (isOutdated && !lease.equals(newest.lease()));
+    boolean hasWantedLease = lease.map(l -> l.backedBy(armed)).equals(newest.lease());
+    boolean lacksOnlyWatchdog = !hasWantedLease && lease.equals(newest.lease());
+    boolean needsNewRule = !wanted.equals(newest.rule()) || !(hasWantedLease || lacksOnlyWatchdog);
     // A silent primary may be dead, and a rule that it never loads could prevent its failover.
-    if (differs && view.isPrimaryReportCurrent() && mayAddRule(newest)) {
+    if (needsNewRule && view.isPrimaryReportCurrent() && mayAddRule(newest)) {
       return new Commit(new ChangeRule(wanted));
     }
     if (newest.stage() == Stage.PENDING) {
@@ -91,7 +92,7 @@ final class DurabilityRuleUpdater {
     }
     // A watchdog is added last, to the only rule. If the agent disarms it meanwhile and never
     // loads that rule, there is still room for one without a watchdog.
-    if (isOutdated && !differs && view.isPrimaryReportCurrent()) {
+    if (lacksOnlyWatchdog && !needsNewRule && view.isPrimaryReportCurrent()) {
       return new Commit(new ChangeRule(wanted, armed));
     }
     return new Hold(
@@ -197,6 +198,7 @@ final class DurabilityRuleUpdater {
             .filter(since -> view.now().since(since).compareTo(view.times().stuck()) >= 0)
             .isPresent()
         && view.state().nodes().byId().keySet().stream()
+            .filter(id -> NodeAdmission.mayEndWait(view, id))
             .anyMatch(id -> NodeAdmission.needsCopy(view, id) && !view.state().mayLoseData(id));
   }
 
@@ -214,20 +216,21 @@ final class DurabilityRuleUpdater {
   }
 
   /**
-   * Leaves out standbys with the tag {@code upstream}, if the others suffice. One that is in the
-   * rule stays until the others have lasted, so that it does not come and go with them.
+   * Leaves out standbys with the tag {@code upstream}, if enough others have caught up. One that is
+   * in the rule stays until the others have lasted, so that it does not come and go with them.
    */
   private SortedSet<SyncStandbyGrant> withoutTagged(
       SortedSet<SyncStandbyGrant> all, DurabilityRule current, int required) {
     List<SyncStandbyGrant> others =
         all.stream().filter(a -> !view.state().hasUpstreamTag(a.node())).toList();
+    List<SyncStandbyGrant> caughtUp = others.stream().filter(this::isCaughtUp).toList();
     long lasting =
-        others.stream()
+        caughtUp.stream()
             .filter(a -> view.progress(a.node()).isSteadyFor(view.times().stuck(), view.now()))
             .count();
     TreeSet<SyncStandbyGrant> kept = new TreeSet<>(all);
     kept.removeIf(a ->
-        !others.contains(a) && (current.names(a.node()) ? lasting : others.size()) >= required);
+        !others.contains(a) && (current.names(a.node()) ? lasting : caughtUp.size()) >= required);
     return kept;
   }
 
@@ -240,7 +243,8 @@ final class DurabilityRuleUpdater {
   }
 
   private boolean keepsZonePromise(SyncStandbyGrant a) {
-    return zones.allows(primaryEpoch.primary(), a.node());
+    return zones.allows(primaryEpoch.primary(), a.node())
+        || view.safeguards().isOff(RULE_NAMES_OTHER_ZONES);
   }
 
   private boolean isDead(SyncStandbyGrant a) {
@@ -258,14 +262,15 @@ final class DurabilityRuleUpdater {
     Optional<Node> node = view.state().nodes().find(a.node());
     boolean wanted = node.filter(n -> n.settings().acknowledge()).isPresent();
     boolean durable = view.report(a.node()).filter(r -> r.facts().fsync()).isPresent();
-    return wanted
-        && durable
-        && !isDead(a)
-        && primary
-            .walsender(a.applicationName())
-            .filter(w -> w.streaming())
-            .filter(w -> primary.flushed().bytesSince(w.flushed()) <= view.times().caughtUpBytes())
-            .isPresent();
+    return wanted && durable && !isDead(a) && isCaughtUp(a);
+  }
+
+  private boolean isCaughtUp(SyncStandbyGrant a) {
+    return primary
+        .walsender(a.applicationName())
+        .filter(w -> w.streaming())
+        .filter(w -> primary.flushed().bytesSince(w.flushed()) <= view.times().caughtUpBytes())
+        .isPresent();
   }
 
   /**

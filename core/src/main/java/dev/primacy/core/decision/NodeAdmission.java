@@ -240,18 +240,22 @@ public final class NodeAdmission {
    * left to acknowledge the marker.
    */
   private static boolean isConfirmable(ClusterView view) {
-    ZonePromise zones = new ZonePromise(view.state());
-    NodeId primary = view.state().primaryEpochs().getLast().primary();
     long admitted =
         view.state().nodes().byId().entrySet().stream()
             .filter(e -> e.getValue().grant().isPresent())
-            .filter(e -> zones.allows(primary, e.getKey()) || zones.hasFallenBack())
+            .filter(e -> mayEndWait(view, e.getKey()))
             .filter(e -> e.getValue().settings().acknowledge())
             .filter(e -> !view.state().isOutOfService(e.getKey()))
             .filter(e -> view.report(e.getKey()).filter(r -> r.facts().fsync()).isPresent())
             .filter(e -> !needsCopy(view, e.getKey()))
             .count();
     return admitted >= view.state().primaryEpochs().getLast().newestRule().rule().required();
+  }
+
+  /** Whether the node's zone lets it acknowledge the commits that wait for the last primary. */
+  static boolean mayEndWait(ClusterView view, NodeId id) {
+    return new ZonePromise(view.state())
+        .allowsNow(view.state().primaryEpochs().getLast().primary(), id);
   }
 
   /**
@@ -277,6 +281,9 @@ public final class NodeAdmission {
                 needsCopy(view, e.getKey())
                     && isRebuiltAsOrdered(view, e)
                     && view.state().mayLoseData(e.getKey()))
+            // Before CONFIRM, data are given up only for a node that can bring it about.
+            .filter(e ->
+                !(view.state().operation() instanceof Promoting) || mayEndWait(view, e.getKey()))
             .map(e ->
                 new OrderRebuild(
                     e.getKey(),

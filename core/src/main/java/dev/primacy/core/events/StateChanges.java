@@ -84,7 +84,10 @@ final class StateChanges {
     if (now.isBroken()) {
       log.accept(
           warning(
-              "synchronous.other_zone is not in force until a standby in another zone has caught up, so the loss of the primary's zone can lose commits"));
+              "synchronous.other_zone is not in force until a standby in another zone has caught up, so "
+                  + (after.primaryEpochs().getLast().newestRule().rule().isAsync()
+                      ? "commits wait for no standby, and the loss of the primary alone can lose them"
+                      : "the loss of the primary's zone can lose commits")));
     } else if (now.isMade() && after.hasHadPrimary()) {
       log.accept(info("synchronous.other_zone is in force: every commit waits for another zone"));
     }

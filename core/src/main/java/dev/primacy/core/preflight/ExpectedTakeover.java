@@ -56,7 +56,13 @@ public record ExpectedTakeover(
         Duration.ZERO,
         Duration.ZERO,
         target,
-        new ZonePromise(view.state()).firstStandbys(target, followers),
+        new ZonePromise(view.state())
+            .firstStandbys(
+                target,
+                followers,
+                id ->
+                    view.state().primary().equals(Optional.of(id))
+                        || FailoverReadiness.keepsUp(view, id)),
         PrimaryChoiceResult.required(view.state(), true, followers.size()));
   }
 }

@@ -85,12 +85,19 @@ public record FailoverReadiness(
         view.state().operation() instanceof Operation.Steady
             || view.state().operation() instanceof Operation.PreparingSwitchover;
     return settled
-        ? view.state().primaryEpoch().map(primaryEpoch -> without(view, primaryEpoch, List.of()))
+        ? view.state()
+            .primaryEpoch()
+            .map(primaryEpoch -> without(view, primaryEpoch, List.of(), Optional.empty()))
         : Optional.empty();
   }
 
-  /** What would happen if these nodes were lost together with the primary. */
-  static FailoverReadiness without(ClusterView view, PrimaryEpoch primaryEpoch, List<NodeId> lost) {
+  /**
+   * What would happen if these nodes were lost together with the primary.
+   *
+   * @param ahead the standby that would happen to hold most WAL, among those that keep up
+   */
+  static FailoverReadiness without(
+      ClusterView view, PrimaryEpoch primaryEpoch, List<NodeId> lost, Optional<NodeId> ahead) {
     TreeMap<NodeId, Obstacle> obstacles = new TreeMap<>();
     view.state().nodes().ids().stream()
         .filter(node -> !node.equals(primaryEpoch.primary()))
@@ -105,14 +112,17 @@ public record FailoverReadiness(
       return blocked(Blocker.PAUSED, obstacles);
     }
     return suffice(view, standbys)
-        ? choose(view, levelled(view, standbys), obstacles)
+        ? choose(view, levelled(view, standbys), ahead, obstacles)
         : blocked(Blocker.NO_CANDIDATE, obstacles);
   }
 
   private static FailoverReadiness choose(
-      ClusterView view, List<FailoverCandidate> standbys, SortedMap<NodeId, Obstacle> obstacles) {
+      ClusterView view,
+      List<FailoverCandidate> standbys,
+      Optional<NodeId> ahead,
+      SortedMap<NodeId, Obstacle> obstacles) {
     Optional<FailoverCandidate> best =
-        CandidateRanking.of(view.state(), standbys, Optional.empty(), Safeguards.ALL).best();
+        CandidateRanking.of(view.state(), standbys, ahead, Safeguards.ALL).best();
     if (best.isEmpty()) {
       return blocked(Blocker.EXCLUDED_NODE_AHEAD, obstacles);
     }
@@ -211,12 +221,9 @@ public record FailoverReadiness(
       return Optional.of(Obstacle.SETTINGS_TOO_LOW);
     }
     // A standby that only its zone keeps out of the rule is promoted if it holds the most WAL.
-    boolean isInOwnZone =
-        node.settings().acknowledge()
-            && !new ZonePromise(view.state()).allows(primaryEpoch.primary(), id);
     return primaryEpoch.newestRule().rule().isAsync()
             || primaryEpoch.newestRule().rule().names(id)
-            || isInOwnZone
+            || new ZonePromise(view.state()).keepsOut(primaryEpoch.primary(), id)
         ? Optional.empty()
         : Optional.of(
             node.settings().acknowledge() && !view.state().hasUpstreamTag(id)

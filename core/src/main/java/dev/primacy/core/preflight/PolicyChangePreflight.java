@@ -1,7 +1,6 @@
 package dev.primacy.core.preflight;
 
 import dev.primacy.core.candidate.PrimaryChoiceResult;
-import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.id.NodeId;
@@ -34,7 +33,8 @@ public final class PolicyChangePreflight {
     boolean asksMore =
         next.required() > now.required()
             || (next.required() > 0 && next.remoteApply() && !now.remoteApply())
-            || (next.otherZone() && (!now.otherZone() || (mayFallBack(now) && !mayFallBack(next))));
+            || (next.otherZone()
+                && (!now.otherZone() || (now.hasFallbackTime() && !next.hasFallbackTime())));
     if (!asksMore || !view.state().hasHadPrimary()) {
       return Optional.empty();
     }
@@ -97,7 +97,7 @@ public final class PolicyChangePreflight {
       notes.add(
           "commits need every standby: writes stop while any node is down, also after a failover. To limit that, set synchronous.fallback to a time");
     }
-    if (next.otherZone() && mayFallBack(next) && !(now.otherZone() && mayFallBack(now))) {
+    if (next.otherZone() && next.hasFallbackTime() && !(now.otherZone() && now.hasFallbackTime())) {
       notes.add(
           "synchronous.fallback has a time: when the other zones are missing for so long, commits no longer wait for them");
     } else if (next.otherZone() && !now.otherZone() && view.state().nodes().zones().size() == 2) {
@@ -128,10 +128,6 @@ public final class PolicyChangePreflight {
       notes.add("the cluster is paused, so commits stay as they are until: primacy resume");
     }
     return notes;
-  }
-
-  private static boolean mayFallBack(Policy policy) {
-    return policy.asyncFallback() instanceof AsyncFallbackPolicy.After;
   }
 
   private static boolean needsEveryNode(ClusterView view, Policy policy) {

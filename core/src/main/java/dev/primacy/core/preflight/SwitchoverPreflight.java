@@ -172,9 +172,7 @@ public final class SwitchoverPreflight {
     LoggedDurabilityRule rule = primaryEpoch.newestRule();
     boolean acknowledges = rule.rule().isAsync() || rule.rule().names(target);
     // The target gets all WAL before it is promoted, so its zone need not keep it from that.
-    boolean isInOwnZone =
-        PrimaryChoiceResult.mayAcknowledge(view, target)
-            && !new ZonePromise(view.state()).allows(primaryEpoch.primary(), target);
+    boolean isInOwnZone = new ZonePromise(view.state()).keepsOut(primaryEpoch.primary(), target);
     addFinding(
         Check.TARGET_IS_SYNC_STANDBY,
         acknowledges || isInOwnZone,

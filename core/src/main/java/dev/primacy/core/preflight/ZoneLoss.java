@@ -10,7 +10,9 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.view.ClusterView;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -23,7 +25,7 @@ import java.util.stream.Stream;
 public record ZoneLoss(
     String zone, boolean hasPrimary, Outcome outcome, boolean commitsAtRisk, int managersLeft) {
 
-  /** What happens to writes. */
+  /** What happens to writes, from best to worst. */
   public enum Outcome {
     WRITES_CONTINUE,
     FAILOVER,
@@ -50,12 +52,12 @@ public record ZoneLoss(
 
   /**
    * Returns one entry for each zone, in order of name. There is none unless the cluster is healthy,
-   * and its nodes are in several zones.
+   * and a node has a zone.
    */
   public static List<ZoneLoss> ofEach(ClusterView view, Managers managers) {
     ClusterState state = view.state();
     List<String> zones = state.nodes().zones();
-    if (zones.size() < 2
+    if (zones.isEmpty()
         || !(state.operation() instanceof Operation.Steady)
         || state.isPaused()
         || !view.is(Verdict.HEALTHY)) {
@@ -126,7 +128,15 @@ public record ZoneLoss(
     if (epoch.mayBeAsync() && !epoch.isBoundByLease()) {
       return Outcome.NO_CANDIDATE; // its agent is lost too, so nothing confirms that it is down
     }
-    FailoverReadiness readiness = FailoverReadiness.without(view, epoch, lost);
+    // Any standby that keeps up may be a byte ahead at that moment, and is then promoted.
+    return view.state().nodes().ids().stream()
+        .map(ahead ->
+            outcome(view, FailoverReadiness.without(view, epoch, lost, Optional.of(ahead))))
+        .max(Comparator.naturalOrder())
+        .orElseThrow();
+  }
+
+  private static Outcome outcome(ClusterView view, FailoverReadiness readiness) {
     if (readiness.takeover().isPresent()) {
       return readiness.takeover().get().followers().size() < view.state().policy().required()
           ? Outcome.FALLBACK

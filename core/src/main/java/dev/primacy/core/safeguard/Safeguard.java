@@ -46,6 +46,9 @@ public enum Safeguard {
    */
   BARRIER_BEFORE_ACTIVATION,
 
+  /** With {@code synchronous.other_zone}, no standby in the primary's zone enters a rule. */
+  RULE_NAMES_OTHER_ZONES,
+
   /** Under a durability rule with W = 0, a candidate must hold the WAL from before that rule. */
   ASYNC_FLOOR,
 

@@ -201,6 +201,32 @@ final class UpstreamsTest {
   }
 
   @Test
+  void acknowledgesTheFirstCommitIfTheOthersAreFarBehind() {
+    cluster
+        .begin()
+        .candidate("b", "1:100")
+        .candidate("c", "1:900000000")
+        .candidate("d", "1:900000000");
+    List<FailoverCandidate> candidates =
+        FailoverCandidate.of(
+            cluster.view(), (Operation.ChoosingPrimary) cluster.state().operation());
+    assertThat(PrimaryChoiceResult.followers(cluster.view(), candidates.getLast(), candidates))
+        .isEqualTo(Texts.nodes("b c"));
+  }
+
+  @Test
+  void staysInTheRuleWhileTheOthersAreFarBehind() {
+    cluster.pendingRule(1, "b c").activate().loaded(100);
+    streams("b", "a", STEADY);
+    streams("c", "a", STEADY);
+    cluster.primary(p ->
+        p.at("1:900000000")
+            .noWalsender(cluster.grant("c").applicationName())
+            .walsender(cluster.grant("c").applicationName(), 900_000_000));
+    assertThat(DurabilityRuleUpdater.decide(cluster.view())).isInstanceOf(Decision.Hold.class);
+  }
+
+  @Test
   void isClonedFromItsUpstream() {
     cluster.apply(new ReplicatedCommand.OrderRebuild(node("c"), RebuildReason.NO_DATA));
     assertThat(NodeGoals.of(cluster.view(), node("c")).orElseThrow())

@@ -10,6 +10,7 @@ import dev.primacy.core.candidate.FailoverCandidate;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.document.ConfigurationDiff;
@@ -81,6 +82,11 @@ final class ZonePromiseTest {
             "1 of (c)",
             false),
         arguments("and then takes the own zone", fallenBack(), "1 of (b)", true),
+        arguments(
+            "a pause does not wait for it",
+            cluster("x x y", FALLBACK).paused("c"),
+            "1 of (b)",
+            true),
         arguments("or no standby", lose(cluster("x y", FALLBACK), "b", 30_000), "nobody", true),
         arguments(
             "it waits again for the own zone", lose(fallenBack(), "b", 29_999), "1 of (b)", true),
@@ -132,6 +138,68 @@ final class ZonePromiseTest {
     assertThat(failOver(cluster, "90 90")).isEqualTo("b: 1 of [c]");
   }
 
+  @ParameterizedTest
+  @CsvSource({"90, b: 1 of [c]", "900000000, b: 1 of [d]"})
+  void afterAFallbackOnlyACaughtUpStandbyBringsThePromiseBack(String end, String rule) {
+    ClusterBuilder cluster = settled(lose(cluster("x x x y", FALLBACK), "d", 30_000));
+
+    assertThat(failOver(cluster, "900000000 900000000 " + end)).isEqualTo(rule);
+  }
+
+  @Test
+  void anExcludedNodeThatNoCommitWaitedForIsLeftOutAndRewound() {
+    ClusterBuilder cluster = cluster("x x y z", ON).promotion("b", PromotionPriority.MUST_NOT);
+
+    assertThat(failOver(cluster, "100 90 90")).isEqualTo("c: 1 of [d]");
+
+    cluster.choosePromotion("c", "1:90", "d", 1).confirm("1:90 2").promised("b c d");
+    cluster.primary(p -> p.lineage("1:90 2").at("2:200"));
+    assertThat(NodeAdmission.decide(cluster.view()).toString())
+        .contains("OrderRebuild", "node=b", "DIVERGED");
+  }
+
+  @Test
+  void butOnlyIfTheOthersProveThatNothingIsLost() {
+    ClusterBuilder cluster = cluster("x x y z", ON).promotion("b", PromotionPriority.MUST_NOT);
+    cluster.begin().unheard("a").unheard("d").candidate("b", "1:100").candidate("c", "1:90");
+    assertThat(choose(cluster).choice()).isEmpty();
+
+    ClusterBuilder named = cluster("x x y z", "").promotion("b", PromotionPriority.MUST_NOT);
+    named
+        .begin()
+        .unheard("a")
+        .candidate("b", "1:100")
+        .candidate("c", "1:90")
+        .candidate("d", "1:90");
+    assertThat(choose(named).reason()).isEqualTo(NoActionReason.ONLY_EXCLUDED_NODES_ARE_COMPLETE);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"x x y, false", "z x y, true"})
+  void beforeConfirmDataAreGivenUpOnlyInAnotherZone(String zones, boolean rebuilt) {
+    ClusterBuilder cluster = cluster(zones, ON).begin().choosePromotion("b", "1:90", "c", 1);
+    cluster.promised("a b").primary(p -> p.lineage("1:90 2").at("2:200"));
+    cluster
+        .unheard("c")
+        .sees("a", aStandby().at("1:100").build())
+        .given(v -> v.operationMillis(2000));
+
+    assertThat(NodeAdmission.decide(cluster.view()) instanceof Decision.Commit).isEqualTo(rebuilt);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"x x y, 1 of (c)", "x z y, 1 of ()"})
+  void anAbsentStandbyMakesRoomOnlyForACopyInAnotherZone(String zones, String rule) {
+    ClusterBuilder cluster = cluster("x y z", ON).inZones(zones).promised("b");
+    lose(cluster, "c", 60_000).sees("b", aStandby().at("2*:110").lineage("1:90 2*").build());
+    cluster.missing("b", 60_000);
+
+    if (DurabilityRuleUpdater.decide(cluster.view()) instanceof Decision.Commit(var command)) {
+      cluster.apply(command);
+    }
+    assertThat(ruleOf(cluster)).isEqualTo(rule);
+  }
+
   @ParameterizedTest(name = "{0} with {1}, managers in {2}")
   @CsvSource(
       delimiter = '|',
@@ -146,7 +214,10 @@ final class ZonePromiseTest {
           x x y y | other_zone=true fallback=30s | x y z | x FALLBACK, y FALLBACK, z WRITES_CONTINUE
           x x y y | other_zone=true fallback=30s | x y y | x FALLBACK, y NO_MAJORITY
           x y     | standbys=0                   | x y z | x NO_CANDIDATE at risk, y WRITES_CONTINUE, z WRITES_CONTINUE
-          x x x   | ''                           | x y z | ''
+          x y z z | other_zone=true standbys=2   | x y z | x TOO_FEW_STANDBYS, y WRITES_CONTINUE, z TOO_FEW_STANDBYS
+          x x x   | ''                           | x y z | x NO_CANDIDATE at risk, y WRITES_CONTINUE, z WRITES_CONTINUE
+          x x -   | ''                           | x y z | x NO_CANDIDATE at risk, y WRITES_CONTINUE, z WRITES_CONTINUE
+          - - -   | ''                           | x y z | ''
           """)
   void theLossOfEachZone(String zones, String keys, String managers, String expected) {
     assertThat(
@@ -228,12 +299,14 @@ final class ZonePromiseTest {
     for (int i = 0; i < each.size(); i++) {
       cluster.candidate(name(i + 1), "1:" + each.get(i));
     }
-    var begun = (Operation.ChoosingPrimary) cluster.state().operation();
-    PrimaryChoice choice =
-        PrimaryChoiceResult.of(cluster.view(), begun, FailoverCandidate.of(cluster.view(), begun))
-            .choice()
-            .orElseThrow();
+    PrimaryChoice choice = choose(cluster).choice().orElseThrow();
     return "%s: %d of %s".formatted(choice.candidate(), choice.required(), choice.followers());
+  }
+
+  private static PrimaryChoiceResult choose(ClusterBuilder cluster) {
+    var begun = (Operation.ChoosingPrimary) cluster.state().operation();
+    return PrimaryChoiceResult.of(
+        cluster.view(), begun, FailoverCandidate.of(cluster.view(), begun));
   }
 
   private static String obstacle(ClusterBuilder cluster, String keys) {

@@ -172,7 +172,8 @@ public final class Simulation {
     PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
     DurabilityRule rule = primaryEpoch.newestRule().rule();
     List<NodeId> named =
-        new ZonePromise(state).firstStandbys(primaryEpoch.primary(), List.copyOf(standbys));
+        new ZonePromise(state)
+            .firstStandbys(primaryEpoch.primary(), List.copyOf(standbys), _ -> true);
     int required = Math.min(state.policy().required(), named.size());
     List<NodeId> untagged = named.stream().filter(n -> !state.hasUpstreamTag(n)).toList();
     boolean needsTagged = untagged.size() < required;

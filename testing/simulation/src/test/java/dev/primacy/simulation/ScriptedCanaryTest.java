@@ -8,6 +8,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.simulation.scenario.Scenario;
 import dev.primacy.simulation.scenario.ScenarioDraft;
 import java.util.List;
 import java.util.stream.Stream;
@@ -24,6 +25,7 @@ public final class ScriptedCanaryTest {
       List.of(
           Safeguard.REBUILD_VOIDS_GRANTS,
           Safeguard.HOST_OFF_IS_CONFIRMED,
+          Safeguard.RULE_NAMES_OTHER_ZONES,
           Safeguard.ADOPTION_BEGINS_IN_DOUBT,
           Safeguard.DISCARD_VOIDS_DATA);
 
@@ -111,6 +113,25 @@ public final class ScriptedCanaryTest {
     stage.agent(less).host().wipe();
     stage.restartManagers();
     stage.pass(3000);
+  }
+
+  @Test
+  void theOwnZoneAcknowledgesNothing() {
+    otherZonesFreeze(Safeguards.ALL);
+    assertThatThrownBy(() -> otherZonesFreeze(Safeguards.allBut(Safeguard.RULE_NAMES_OTHER_ZONES)))
+        .isInstanceOf(InvariantViolation.class)
+        .hasMessageContaining("which only z");
+  }
+
+  private static void otherZonesFreeze(Safeguards safeguards) {
+    Scenario scenario =
+        ScenarioDraft.tight(1).nodes(6).promisesZones(3).safeguards(safeguards).build();
+    Stage stage = new Stage(scenario, 200);
+    String own = scenario.zoneOf(stage.primary().name());
+    stage.standbys().stream()
+        .filter(standby -> !scenario.zoneOf(standby.name()).equals(own))
+        .forEach(standby -> stage.agent(standby).freezeHost(true));
+    stage.pass(1000);
   }
 
   @Test
