@@ -23,7 +23,8 @@ final class UpstreamFinding {
 
   static Optional<ServerFinding> of(ClusterView view, NodeId id) {
     ClusterState state = view.state();
-    if (!state.hasUpstreamTag(id)
+    if (state.primaryEpochs().isEmpty()
+        || state.upstreamTags().of(id).isEmpty()
         || state.isObserved(id)
         || view.runningStandby(id).flatMap(ObservedServer.Standby::upstream).isEmpty()) {
       return Optional.empty();

@@ -277,7 +277,7 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
     List<NodeId> all =
         new ZonePromise(view.state()).firstStandbys(chosen.node(), able, caughtUp::contains);
     UpstreamTags tags = new UpstreamTags(view.state().nodes(), chosen.node());
-    List<NodeId> untagged = all.stream().filter(node -> tags.of(node).isEmpty()).toList();
+    List<NodeId> untagged = all.stream().filter(node -> tags.choices(node).isEmpty()).toList();
     return untagged.stream().filter(caughtUp::contains).count() >= view.state().policy().required()
         ? untagged
         : all;

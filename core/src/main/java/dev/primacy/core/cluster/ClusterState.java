@@ -208,9 +208,9 @@ public record ClusterState(
         .filter(r -> r.rule().isAsync());
   }
 
-  /** Whether the node's tag names another upstream than the last primary. */
+  /** Whether the node's tag names another upstream than the last primary, and is no mistake. */
   public boolean hasUpstreamTag(NodeId node) {
-    return !primaryEpochs.isEmpty() && upstreamTags().of(node).isPresent();
+    return !primaryEpochs.isEmpty() && !upstreamTags().choices(node).isEmpty();
   }
 
   /** The tags under the last primary, which must exist. */

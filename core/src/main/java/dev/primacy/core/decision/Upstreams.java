@@ -15,6 +15,7 @@ import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Timeline;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,7 +38,7 @@ public record Upstreams(ClusterView view) {
     Optional<Upstream> ordered = ordered(id);
     Optional<NodeId> present = ordered.flatMap(this::standbyAt).filter(choices::contains);
     if (present.isEmpty() && ordered.filter(upstream -> !upstream.isStandby()).isEmpty()) {
-      return choices.stream().filter(this::carriesPrimarysWal).findFirst();
+      return choices.stream().filter(upstream -> mayFollow(id, upstream)).findFirst();
     }
     if (present.filter(upstream -> hasFailed(upstream, id)).isPresent()) {
       return Optional.empty(); // the fault may lie with this node, so it tries no other standby yet
@@ -70,9 +71,8 @@ public record Upstreams(ClusterView view) {
     }
     int required = view.state().policy().required();
     boolean waits =
-        view.shortSince()
-            .filter(since -> view.now().since(since).compareTo(view.times().drop()) >= 0)
-            .isPresent();
+        isShortFor(view.times().stuck())
+            || (isShortFor(view.times().drop()) && firstStandIns(last).contains(id));
     ZonePromise zones = new ZonePromise(view.state());
     boolean inRightZone = zones.allows(last.primary(), id);
     boolean weakened =
@@ -80,9 +80,40 @@ public record Upstreams(ClusterView view) {
     return PrimaryChoiceResult.mayAcknowledge(view, id)
         && (inRightZone || zones.mayFallBack())
         && (waits
+            || (inRightZone && view.operationLasts(view.times().stuck()) && usable(last) < required)
             || (weakened
                 && view.operationLasts(view.times().grace())
                 && untagged(last.primary()) < required));
+  }
+
+  private boolean isShortFor(Duration time) {
+    return view.shortSince().filter(at -> view.now().since(at).compareTo(time) >= 0).isPresent();
+  }
+
+  /** Returns the W nodes that try first, so that a short fault does not move a whole site. */
+  private List<NodeId> firstStandIns(PrimaryEpoch last) {
+    ZonePromise zones = new ZonePromise(view.state());
+    return view.state().nodes().ids().stream()
+        .filter(id -> view.state().hasUpstreamTag(id) && !last.newestRule().rule().names(id))
+        .filter(id -> PrimaryChoiceResult.mayAcknowledge(view, id))
+        .filter(id -> view.runningStandby(id).isPresent() && !isUnfit(id))
+        .sorted(Comparator.comparing(id -> !zones.allows(last.primary(), id)))
+        .limit(view.state().policy().required())
+        .toList();
+  }
+
+  /**
+   * Counts the standbys that a rule could keep without a further stand-in. One whose agent is dead
+   * still acknowledges commits, but is no evidence in a failover.
+   */
+  private long usable(PrimaryEpoch last) {
+    return new ZonePromise(view.state())
+        .allowed(last.primary(), view.state().nodes().ids()).stream()
+            .filter(id -> !id.equals(last.primary()))
+            .filter(id -> !view.state().hasUpstreamTag(id) || last.newestRule().rule().names(id))
+            .filter(id -> PrimaryChoiceResult.mayAcknowledge(view, id))
+            .filter(id -> !view.observations(id).isSilentFor(view.now(), view.times().stuck()))
+            .count();
   }
 
   /** Counts the running standbys that may enter a rule, and follow no other standby. */
@@ -125,9 +156,11 @@ public record Upstreams(ClusterView view) {
    * Whether a standby may get a new follower. One that was attached in an earlier epoch may still
    * receive from a fenced primary, and would pass that on after the follower's history was checked.
    */
-  private boolean carriesPrimarysWal(NodeId upstream) {
+  private boolean mayFollow(NodeId id, NodeId upstream) {
     Timeline timeline = view.state().primaryEpochs().getLast().timeline();
+    long behind = view.progress(id).end().bytesSince(view.progress(upstream).end());
     return isAttached(upstream)
+        && behind <= FailoverReadiness.USUAL_LAG_BYTES
         && !isUnfit(upstream)
         && view.runningStandby(upstream)
             .filter(s -> s.end().timeline().equals(timeline))
@@ -167,9 +200,8 @@ public record Upstreams(ClusterView view) {
     StreamProgress other = view.progress(upstream);
     Duration wait =
         view.times().stuck().multipliedBy(1L << Math.clamp(own.fallbacks() - 1, 0, MAX_DOUBLINGS));
-    return carriesPrimarysWal(upstream)
+    return mayFollow(id, upstream)
         && other.isSteadyFor(wait, view.now())
-        && own.end().bytesSince(other.end()) <= FailoverReadiness.USUAL_LAG_BYTES
         && (own.fallbacks() == 0 || view.now().since(own.orderedSince()).compareTo(wait) >= 0);
   }
 }

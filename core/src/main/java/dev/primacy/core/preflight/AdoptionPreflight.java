@@ -184,7 +184,7 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     if (!streams) {
       return Finding.NOT_STREAMING;
     }
-    if (isCascading(standby, primary)) {
+    if (followsAnotherStandby(standby, primary)) {
       return isTagged(report.node()) ? Finding.STANDBY : Finding.CASCADING;
     }
     boolean isBehind =
@@ -200,13 +200,13 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
         .isPresent();
   }
 
-  private boolean isCascading(NodeId id) {
+  private boolean followsAnotherStandby(NodeId id) {
     return view.runningStandby(id)
-        .flatMap(standby -> server().filter(primary -> isCascading(standby, primary)))
+        .flatMap(standby -> server().filter(primary -> followsAnotherStandby(standby, primary)))
         .isPresent();
   }
 
-  private boolean isCascading(Standby standby, Primary primary) {
+  private boolean followsAnotherStandby(Standby standby, Primary primary) {
     String name = nameOf(standby);
     String source = standby.upstream().map(ObservedServer.Upstream::address).orElse("");
     return (name.isEmpty() ? primary.walsenders().isEmpty() : primary.walsender(name).isEmpty())
@@ -261,7 +261,7 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
         : with(Finding.STANDBY).stream()
             .filter(
                 id -> primary().stream().allMatch(p -> new ZonePromise(view.state()).allows(p, id)))
-            .filter(id -> !isCascading(id))
+            .filter(id -> !followsAnotherStandby(id))
             .filter(id ->
                 view.report(id)
                     .filter(r -> r.settings().acknowledge() && r.facts().fsync())

@@ -90,6 +90,47 @@ final class UpstreamsTest {
   }
 
   @Test
+  void standsInForStandbysWhoseAgentsAreDead() {
+    streams("c", "b", STEADY);
+    cluster.silent("b", STEADY - 1).silent("d", STEADY - 1);
+    assertThat(source("c")).isEqualTo("b");
+    cluster.silent("b", 2 * STEADY).silent("d", 2 * STEADY);
+    assertThat(source("c")).isEqualTo("a");
+  }
+
+  @Test
+  void standsInForStandbysThatShouldNotAcknowledge() {
+    streams("c", "b", STEADY);
+    cluster.neverAcknowledges("b").neverAcknowledges("d");
+    assertThat(source("c")).isEqualTo("a");
+  }
+
+  @Test
+  void onlyAsManyAsNeededStandInAtFirst() {
+    addTagged("e");
+    streams("c", "b", STEADY);
+    streams("e", "b", STEADY);
+    cluster.given(v -> v.shortFor(2000));
+    assertThat(List.of(source("c"), source("e"))).containsExactly("a", "b");
+    cluster.given(v -> v.shortFor(STEADY));
+    assertThat(List.of(source("c"), source("e"))).containsExactly("a", "a");
+  }
+
+  @Test
+  void isNotAttachedToAnUpstreamThatIsFarBehindIt() {
+    cluster.sees("c", aStandby().at("1:2000000000").build());
+    reports("c", 0, 100);
+    assertThat(source("c")).isEqualTo("a");
+  }
+
+  @Test
+  void staysASynchronousStandbyIfItsTagIsWrong() {
+    tag("d", "x");
+    assertThat(DurabilityRuleUpdater.decide(cluster.view())).isInstanceOf(Decision.Hold.class);
+    acknowledgesTheFirstCommitOnlyIfItMust("b c d", "c", "b d");
+  }
+
+  @Test
   void neverStandsInWithAcknowledgeFalse() {
     cluster.neverAcknowledges("c").given(v -> v.shortFor(2000));
     assertThat(source("c")).isEqualTo("b");
