@@ -94,33 +94,28 @@ public final class FenceRunner implements AutoCloseable {
     say(
         run,
         Level.WARN,
-        "switching off the host of %s, because no other fence stops its PostgreSQL");
+        "switching off the host of %s, because no other fence stops its PostgreSQL"
+            .formatted(run.request().node()));
     return command.switchOff(deadline);
   }
 
   private void ended(Run run, Optional<String> failure) {
+    NodeId node = run.request().node();
     boolean cancelled = !wanted.remove(run);
     CompletableFuture.delayedExecutor(ManagersBesideHost.SILENT_MILLIS, TimeUnit.MILLISECONDS)
         .execute(() -> goingOff.remove(run));
     if (failure.isEmpty()) {
-      say(run, Level.WARN, "the host of %s is off; switch it on again when a new primary serves");
+      say(run, Level.WARN, "the host of %s is off; switch it on again when a new primary serves".formatted(node));
     } else if (cancelled) {
-      say(run, Level.WARN, "the fence command of %s was cancelled; its host may be on or off");
+      say(run, Level.WARN, "the fence command of %s was cancelled; its host may be on or off".formatted(node));
     } else {
-      say(
-          run,
-          Level.ERROR,
-          "the host of %s is not known to be off, so no standby is promoted yet: "
-              + failure.get().replace("%", "%%"));
+      say(run, Level.ERROR, "the host of %s is not known to be off, so no standby is promoted yet: %s".formatted(node, failure.get()));
     }
     inbox.accept(run.cluster(), new ControllerInput.SwitchOffEnded(run.request(), failure));
   }
 
   private static void say(Run run, Level level, String sentence) {
-    LOGGER
-        .atLevel(level)
-        .addKeyValue("cluster", run.cluster())
-        .log("{}", sentence.formatted(run.request().node()));
+    LOGGER.atLevel(level).addKeyValue("cluster", run.cluster()).log("{}", sentence);
   }
 
   /**
