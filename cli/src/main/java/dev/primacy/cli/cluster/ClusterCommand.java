@@ -143,8 +143,8 @@ public final class ClusterCommand implements Runnable {
       Policy policy = created.getPolicy();
       String rule =
           policy.getRequired() == 0
-              ? "commits wait for no standby, and an automatic failover may lose up to %d bytes"
-                      .formatted(policy.getLossBoundBytes())
+              ? "commits wait for no standby, and an automatic failover may lose up to %s of WAL"
+                      .formatted(Amounts.bytes(policy.getLossBoundBytes()))
                   + lease(policy)
               : "each commit waits for %d synchronous standby%s"
                       .formatted(policy.getRequired(), policy.getRequired() == 1 ? "" : "s")
@@ -156,7 +156,7 @@ public final class ClusterCommand implements Runnable {
     private static String lease(Policy policy) {
       var length = policy.getLease().getLength();
       return !policy.hasLease()
-          ? "; while the primary's agent is silent, there is no automatic failover"
+          ? "; while the primary's agent is silent, an automatic failover needs a fence command"
           : "; without an answer from any manager, the primary stops after %s"
               .formatted(
                   Amounts.millis(

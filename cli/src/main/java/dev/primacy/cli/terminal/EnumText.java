@@ -172,7 +172,7 @@ public final class EnumText {
           "waiting until the fence command confirms that the old primary's host is off";
       case NO_ACTION_REASON_FENCE_COMMAND_FAILED ->
           "no standby is promoted, because the fence command has failed and the old primary may"
-              + " still acknowledge commits; to see why: primacy explain";
+              + " still acknowledge commits; the log of the leading manager says why";
       case NO_ACTION_REASON_CANDIDATES_INCOMPLETE ->
           "no standby is promoted, because no reachable node is known to hold every acknowledged"
               + " commit";
