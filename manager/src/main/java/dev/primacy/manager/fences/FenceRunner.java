@@ -105,11 +105,21 @@ public final class FenceRunner implements AutoCloseable {
     CompletableFuture.delayedExecutor(ManagersBesideHost.SILENT_MILLIS, TimeUnit.MILLISECONDS)
         .execute(() -> goingOff.remove(run));
     if (failure.isEmpty()) {
-      say(run, Level.WARN, "the host of %s is off; switch it on again when a new primary serves".formatted(node));
+      say(
+          run,
+          Level.WARN,
+          "the host of %s is off; switch it on again when a new primary serves".formatted(node));
     } else if (cancelled) {
-      say(run, Level.WARN, "the fence command of %s was cancelled; its host may be on or off".formatted(node));
+      say(
+          run,
+          Level.WARN,
+          "the fence command of %s was cancelled; its host may be on or off".formatted(node));
     } else {
-      say(run, Level.ERROR, "the host of %s is not known to be off, so no standby is promoted yet: %s".formatted(node, failure.get()));
+      say(
+          run,
+          Level.ERROR,
+          "the host of %s is not known to be off, so no standby is promoted yet: %s"
+              .formatted(node, failure.get()));
     }
     inbox.accept(run.cluster(), new ControllerInput.SwitchOffEnded(run.request(), failure));
   }
