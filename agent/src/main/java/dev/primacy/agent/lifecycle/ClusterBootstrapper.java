@@ -48,7 +48,7 @@ public final class ClusterBootstrapper {
           case DataDirectory.Contents.Nothing _ -> initialize(token, deadline);
           case DataDirectory.Contents.Foreign foreign -> EffectOutcome.failed(foreign.reason());
           case DataDirectory.Contents.Data _ ->
-              directory.isBeingBootstrapped() ? EffectOutcome.DONE : complete(token);
+              directory.isBeingBootstrapped() ? EffectOutcome.DONE : complete(token, deadline);
         };
     return made instanceof EffectOutcome.Done && directory.isBeingBootstrapped()
         ? populate(token, deadline)
@@ -59,8 +59,11 @@ public final class ClusterBootstrapper {
    * Handles a data directory that already contains a complete cluster. It is started again if it
    * has the ordered token and never had a durability rule loaded. Under the sentinel rule no commit
    * can have been acknowledged.
+   *
+   * <p>The data are not marked as unfinished again. The managers may just be recording them as the
+   * cluster's first, and would then find no node with data.
    */
-  private EffectOutcome complete(long token) throws SQLException, IOException {
+  private EffectOutcome complete(long token, Deadline deadline) throws SQLException, IOException {
     DataDirectory directory = instance.directory();
     if (!directory.token().equals(OptionalLong.of(token))) {
       return EffectOutcome.failed("the data directory already contains data");
@@ -68,12 +71,15 @@ public final class ClusterBootstrapper {
     if (instance.postmaster().isPresent()) {
       return EffectOutcome.doneIf(!instance.state().inRecovery(), "the server runs as a standby");
     }
-    boolean untouched = !directory.hadDurabilityRule();
-    if (untouched) {
-      directory.beginBootstrap();
+    if (directory.hadDurabilityRule()) {
+      return EffectOutcome.failed(
+          "this server was already a primary, so it may only start as a standby");
     }
-    return EffectOutcome.doneIf(
-        untouched, "this server was already a primary, so it may only start as a standby");
+    try {
+      return startAsPrimary(deadline);
+    } finally {
+      directory.putStandbySignal();
+    }
   }
 
   private EffectOutcome initialize(long token, Deadline deadline) throws SQLException, IOException {
@@ -116,20 +122,23 @@ public final class ClusterBootstrapper {
   }
 
   /**
-   * Starts the new server and creates its roles and schema. This is the only start without {@code
-   * standby.signal}. It is safe because no commit can have been acknowledged here yet.
+   * This is the only start without {@code standby.signal}. It is safe because no commit can have
+   * been acknowledged here yet.
    */
+  private EffectOutcome startAsPrimary(Deadline deadline) throws SQLException, IOException {
+    HostOwnedFiles files = new HostOwnedFiles(instance.config());
+    files.refresh();
+    files.refreshPassFile();
+    instance.directory().removeStandbySignal();
+    return new ServerStarter(instance, observations).launch(deadline);
+  }
+
+  /** Starts the new server and creates its roles and schema. */
   private EffectOutcome populate(long token, Deadline deadline) throws SQLException, IOException {
     DataDirectory directory = instance.directory();
     directory.writeToken(token);
-    EffectOutcome started = EffectOutcome.DONE;
-    if (instance.postmaster().isEmpty()) {
-      HostOwnedFiles files = new HostOwnedFiles(instance.config());
-      files.refresh();
-      files.refreshPassFile();
-      directory.removeStandbySignal();
-      started = new ServerStarter(instance, observations).launch(deadline);
-    }
+    EffectOutcome started =
+        instance.postmaster().isEmpty() ? startAsPrimary(deadline) : EffectOutcome.DONE;
     if (started instanceof EffectOutcome.Failed) {
       return started;
     }

@@ -21,6 +21,7 @@ import dev.primacy.postgres.PostgresPrerequisites;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -82,6 +83,20 @@ class ClusterBootstrapperIT {
     assertThat(a.facts().server()).isEqualTo(new ObservedServer.Absent());
     a.does(new CreateDatabaseCluster(1));
     assertThat(a.facts().server()).isInstanceOf(ObservedServer.Primary.class);
+  }
+
+  @Test
+  void finishedDataStillCountIfTheirNextStartFails() throws Exception {
+    TestServer a = cluster.server("a");
+    a.does(new CreateDatabaseCluster(1));
+    a.does(new Stop());
+    try (var _ = new ServerSocket(a.config.listen().port())) {
+      a.refuses(new CreateDatabaseCluster(1));
+    }
+    assertThat(a.facts().server()).isInstanceOf(ObservedServer.Down.class);
+    a.does(new CreateDatabaseCluster(1));
+    assertThat(a.facts().server()).isInstanceOf(ObservedServer.Primary.class);
+    assertThat(a.config.dataDir().resolve("standby.signal")).exists();
   }
 
   @Test
