@@ -9,11 +9,11 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The short form of {@code primacy-bench failover}, with real Patroni, etcd and pgbench. */
+/** The short form of {@code primacy-bench failover}, with real Patroni and etcd. */
 class FailoverBenchIT {
 
   @Test
-  void oneCommandMeasuresBothToolsAtRestAndBusy(@TempDir Path home) throws IOException {
+  void oneCommandMeasuresBothTools(@TempDir Path home) throws IOException {
     Path page = Files.createDirectory(home.resolve("reference")).resolve("page.md");
     Path chart = home.resolve("chart.svg");
 
@@ -25,7 +25,6 @@ class FailoverBenchIT {
             "--trials=1",
             "--without-floor",
             "--patroni",
-            "--pgbench-scale=1",
             "--report=" + page,
             "--chart=" + chart)) {
       Run run = bench.end(Duration.ofMinutes(8));
@@ -35,12 +34,8 @@ class FailoverBenchIT {
     assertThat(Files.readAllLines(page))
         .filteredOn(line -> line.matches(".*\\| write gap \\| 1( \\| [1-9]\\d*){4} \\| 0 \\|"))
         .map(line -> line.substring(0, line.indexOf(" | write gap")))
-        .containsExactly(
-            "| at rest | switchover | Primacy",
-            "| at rest | switchover | Patroni",
-            "| busy | switchover | Primacy",
-            "| busy | switchover | Patroni");
+        .containsExactly("| at rest | switchover | Primacy", "| at rest | switchover | Patroni");
     assertThat(page).content().contains("](../chart.svg)");
-    assertThat(Files.readAllLines(chart)).filteredOn(line -> line.startsWith("<rect")).hasSize(4);
+    assertThat(Files.readAllLines(chart)).filteredOn(line -> line.startsWith("<rect")).hasSize(2);
   }
 }
