@@ -106,6 +106,7 @@ record BenchmarkReport(
     return """
     **Busy** means that pgbench runs beside the writer, with %d clients and no limit on their rate, at scale %d (%s).
     It runs from at least %d s before each fault until the writer commits again, and is restarted whenever it loses its server.
+    So little is left to write or to replay at a fault. A server with large buffers or a replay backlog needs longer, with any tool.
     Its median rate before the faults, in transactions per second: %s.
 
     """
@@ -137,6 +138,7 @@ record BenchmarkReport(
     After a power loss, Patroni waits until `ttl` has run out. By default it also restarts a crashed primary in place.
     It runs without `synchronous_mode_strict`, which is faster: a new primary acknowledges commits before any standby follows it.
     Primacy's write gap includes the wait for a standby.
+    Under Primacy, either standby can confirm a commit; Patroni names one. A newer Patroni may raise `ttl` to 20 by itself: see its log.
 
     """
         .formatted(
