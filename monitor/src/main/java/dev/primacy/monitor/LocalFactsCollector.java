@@ -56,7 +56,7 @@ public final class LocalFactsCollector implements AutoCloseable {
   private final IncarnationObservations observations;
   private final EpochMarkerTable marker;
   private final Checkpoints checkpoints;
-  private final Runnable onServerEnd;
+  private final Runnable observeSoon;
   private final LocalCommitProbe commits;
   private final OldestWal oldestWal;
   private final SilentStandbys silent = new SilentStandbys();
@@ -78,13 +78,13 @@ public final class LocalFactsCollector implements AutoCloseable {
       IncarnationObservations observations,
       EpochMarkerTable marker,
       Checkpoints checkpoints,
-      Runnable onServerEnd,
+      Runnable observeSoon,
       Consumer<Duration> committed) {
     this.instance = instance;
     this.observations = observations;
     this.marker = marker;
     this.checkpoints = checkpoints;
-    this.onServerEnd = onServerEnd;
+    this.observeSoon = observeSoon;
     this.oldestWal = new OldestWal(instance.directory().segments());
     this.twins = new TwinTimelines(instance.directory().history());
     this.closed = new ClosedStandbyCheck(instance, observations);
@@ -245,7 +245,7 @@ public final class LocalFactsCollector implements AutoCloseable {
       return before;
     }
     end(before);
-    return new ProcessWatch(pid, isAlive, onServerEnd);
+    return new ProcessWatch(pid, isAlive, observeSoon);
   }
 
   private ObservedServer primary(ServerState state) throws IOException {

@@ -139,7 +139,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   /**
    * Opens access to the server, without starting or changing anything.
    *
-   * @param onServerEnd called within milliseconds after the end of the postmaster or the streaming
+   * @param observeSoon called within milliseconds after the end of the postmaster or the streaming
    *     WAL receiver that the last observation found, from a separate thread; also when the next
    *     observation is urgent
    * @param acknowledges whether the node may be a synchronous standby
@@ -148,19 +148,19 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    */
   public LocalPostgres(
       LocalServerSettings config,
-      Runnable onServerEnd,
+      Runnable observeSoon,
       boolean acknowledges,
       Consumer<Duration> committed) {
-    this(config, onServerEnd, acknowledges, committed, new HostNames());
+    this(config, observeSoon, acknowledges, committed, new HostNames());
   }
 
   public LocalPostgres(
       LocalServerSettings config,
-      Runnable onServerEnd,
+      Runnable observeSoon,
       boolean acknowledges,
       Consumer<Duration> committed,
       HostNames names) {
-    this(new Lasting(config, onServerEnd, acknowledges, committed, names), () -> true);
+    this(new Lasting(config, observeSoon, acknowledges, committed, names), () -> true);
   }
 
   /** What {@link #renewed} keeps. */
@@ -168,7 +168,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     final LocalServerSettings config;
     final LocalInstance instance;
     final ReceivedConfiguration configuration;
-    final Runnable onServerEnd;
+    final Runnable observeSoon;
     final Consumer<Duration> committed;
     final HostNames names;
     volatile boolean acknowledges;
@@ -177,14 +177,14 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
     Lasting(
         LocalServerSettings config,
-        Runnable onServerEnd,
+        Runnable observeSoon,
         boolean acknowledges,
         Consumer<Duration> committed,
         HostNames names) {
       this.config = config;
       this.instance = new LocalInstance(config);
       this.configuration = new ReceivedConfiguration(instance);
-      this.onServerEnd = onServerEnd;
+      this.observeSoon = observeSoon;
       this.acknowledges = acknowledges;
       this.committed = committed;
       this.names = names;
@@ -203,7 +203,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
             instance, observations, cloneSlots, done -> copying.note(done, System.nanoTime()));
     this.promoter = new StandbyPromoter(instance);
     this.standbySignal = new PausedStandbySignal(instance.directory());
-    this.checkpoints = new Checkpoints(config, lasting.onServerEnd);
+    this.checkpoints = new Checkpoints(config, lasting.observeSoon);
     WalArchive archive = WalArchive.of(instance);
     this.timelines = new TimelineWatch(instance, archive);
     this.backlog = new BacklogKeeper(instance, archive);
@@ -212,7 +212,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     this.hostSettings = new HostSettingsWatch(instance, reverted);
     this.configuration = lasting.configuration;
     this.catalog = new CatalogReconciler(config, marker);
-    this.slots = new SlotKeeper(instance, lasting.onServerEnd);
+    this.slots = new SlotKeeper(instance, lasting.observeSoon);
     this.replayUnblocker = new ReplayUnblocker(instance, lasting.acknowledges);
     this.incompleteRecord = new IncompleteWalRecordRemover(instance);
     this.login = new UpstreamLogin(config);
@@ -223,7 +223,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     this.serverLog = new ServerLogRotation(config.serverLog());
     this.collector =
         new LocalFactsCollector(
-            instance, observations, marker, checkpoints, lasting.onServerEnd, lasting.committed);
+            instance, observations, marker, checkpoints, lasting.observeSoon, lasting.committed);
   }
 
   /**
