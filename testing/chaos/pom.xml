@@ -40,11 +40,6 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
-      <!-- The benchmark reads the answers of Patroni and etcd. -->
-      <groupId>com.google.code.gson</groupId>
-      <artifactId>gson</artifactId>
-    </dependency>
-    <dependency>
       <!-- The benchmark's own command line. -->
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
