@@ -405,8 +405,10 @@ class TlsIT {
 
     for (Map.Entry<String, Address> port : ports.entrySet()) {
       Page page = metrics(port.getValue(), caller.context(servers));
+      String file = port.getKey().equals("manager") ? "manager-m1.pem" : "agent-demo.n1.pem";
+      TlsFiles own = open(plan.tls(), plan.tls().resolve(file));
       assertThat(page.only("primacy_%s_certificate_remaining_seconds".formatted(port.getKey())))
-          .isCloseTo((double) caller.remaining().toSeconds(), within(600.0));
+          .isCloseTo((double) own.remaining().toSeconds(), within(600.0));
       assertThatThrownBy(() -> metrics(port.getValue(), anonymous)).isInstanceOf(IOException.class);
     }
   }
