@@ -51,11 +51,11 @@ public final class PageCommand extends RemoteCommand {
     HttpServer server = open();
     server.createContext(root, page(managers));
     server.start();
-    context
-        .out()
-        .printf(
-            "http://127.0.0.1:%d%s%s%n",
-            server.getAddress().getPort(), root, name.isEmpty() ? "" : "?" + name);
+    String address =
+        "http://127.0.0.1:%d%s%s"
+            .formatted(server.getAddress().getPort(), root, name.isEmpty() ? "" : "?" + name);
+    // printf would write it in pieces, and a script could read half an address.
+    context.out().println(address);
     context.out().flush();
     context.say("open this address in your browser; Ctrl-C ends the page");
     new Semaphore(0).acquireUninterruptibly();
