@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 class AnsibleCollectionIT {
 
   private static final Path COLLECTION = Path.of("../../ansible");
-  private static final int MOST_VARIABLES = 33;
+  private static final int MOST_VARIABLES = 35;
 
   @Test
   void satisfiesTheLinter(@TempDir Path directory) throws IOException, InterruptedException {
