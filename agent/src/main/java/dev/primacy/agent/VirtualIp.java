@@ -4,6 +4,8 @@ import dev.primacy.client.KnownTopology;
 import dev.primacy.client.Topology;
 import dev.primacy.client.TopologyClient;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.node.AgentMemory;
 import dev.primacy.fencing.AgentStateFile;
 import dev.primacy.monitor.AcknowledgedCommitProbe;
 import dev.primacy.os.Deadline;
@@ -41,6 +43,8 @@ public final class VirtualIp {
   private Deadline nextCommit = Deadline.in(MANAGERS_ARE_SILENT);
   private Deadline renewal = Deadline.in(Duration.ZERO);
   private State state = State.UNKNOWN;
+  // The state file is read once for each epoch as primary, because its disk may hang later.
+  private long ownEpoch;
 
   private enum State {
     /** The process before this one may have left the address here. */
@@ -125,8 +129,7 @@ public final class VirtualIp {
 
   private void commitIfManaged(AcknowledgedCommitProbe commits) {
     try {
-      if (!AgentStateFile.peek(settings.postgres().stateDir(), settings.cluster(), settings.node())
-          .managesServer()) {
+      if (!readMemory().managesServer()) {
         return;
       }
     } catch (IOException e) {
@@ -145,7 +148,25 @@ public final class VirtualIp {
   /** A primary that stops for a switchover still needs the address, to end its connections. */
   private boolean isPrimary(Topology topology) {
     return topology.begunEpoch() == topology.epoch()
-        && topology.primary().filter(p -> p.node().equals(settings.node().name())).isPresent();
+        && topology.primary().filter(p -> p.node().equals(settings.node().name())).isPresent()
+        && isThisHost(topology.epoch());
+  }
+
+  /** A replaced host has the name of its successor, and may even have its address. */
+  private boolean isThisHost(long epoch) {
+    try {
+      if (epoch != ownEpoch && readMemory().hasMissed(new Epoch(epoch))) {
+        return false;
+      }
+    } catch (IOException e) {
+      LOGGER.debug("without the state file, the node's name decides", e);
+    }
+    ownEpoch = epoch;
+    return true;
+  }
+
+  private AgentMemory readMemory() throws IOException {
+    return AgentStateFile.peek(settings.postgres().stateDir(), settings.cluster(), settings.node());
   }
 
   private void hold() throws IOException {

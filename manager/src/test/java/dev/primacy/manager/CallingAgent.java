@@ -19,15 +19,20 @@ import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.order.Incarnation;
+import dev.primacy.core.order.Order;
 import dev.primacy.core.order.RecordCopy;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.wire.OrderMapper;
 import dev.primacy.wire.ReportMapper;
+import dev.primacy.wire.ValueMapper;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -39,6 +44,7 @@ public final class CallingAgent {
 
   private static final int SOON = 10;
 
+  private final List<Order> orders = new CopyOnWriteArrayList<>();
   private final String node;
   private final long instance;
   private final ManagedChannel channel;
@@ -60,6 +66,9 @@ public final class CallingAgent {
                 new StreamObserver<>() {
                   @Override
                   public void onNext(ManagerMessage message) {
+                    if (message.hasOrder()) {
+                      OrderMapper.read(message.getOrder()).ifPresent(orders::add);
+                    }
                     if (message.hasInspect()) {
                       answer(message.getInspect());
                     }
@@ -86,6 +95,7 @@ public final class CallingAgent {
                     .setCluster(cluster.name())
                     .setNode(node)
                     .setInstance(instance)
+                    .setSettings(ValueMapper.write(NodeSettings.at("host" + instance + ":5432")))
                     .setFeatureLevel(1))
             .build());
   }
@@ -137,6 +147,10 @@ public final class CallingAgent {
     } catch (InterruptedException | ExecutionException | TimeoutException e) {
       throw new AssertionError("was not refused", e);
     }
+  }
+
+  public List<Order> orders() {
+    return List.copyOf(orders);
   }
 
   public void hangUp() {

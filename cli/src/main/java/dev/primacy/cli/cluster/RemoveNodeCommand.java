@@ -15,7 +15,7 @@ import picocli.CommandLine.Mixin;
     name = "remove-node",
     description = {
       "Removes a standby from its cluster. Stop its agent and its PostgreSQL first.",
-      "Its data stay on its host. If you start its agent again, the node joins again."
+      "Its data stay on its host. If you start its agent again, the node joins again, unless another host has taken its name."
     })
 public final class RemoveNodeCommand extends RemoteCommand {
 

@@ -44,11 +44,7 @@ public final class ObservedText {
 
   static List<String> warnings(ClusterStatus cluster) {
     List<String> lines = new ArrayList<>();
-    cluster
-        .getRefusedAgentsList()
-        .forEach(agent ->
-            lines.add(
-                "the agent of %s was refused: %s".formatted(agent.getNode(), agent.getProblem())));
+    cluster.getRefusedAgentsList().forEach(agent -> lines.add(agent.getProblem()));
     String published = cluster.getAdoption().getPublishedPrimary();
     if (!published.isEmpty()
         && !cluster.getPrimary().isEmpty()

@@ -190,7 +190,9 @@ public final class StatusText {
       return style.paint(Tone.BAD, TakeoverText.IMPOSSIBLE);
     }
     if (isSteady(cluster) && EnumText.tone(cluster.getVerdict()) == Tone.BAD) {
-      return style.paint(Tone.BAD, "primary failed");
+      return style.paint(
+          Tone.BAD,
+          cluster.getVerdict() == Verdict.VERDICT_DUPLICATE ? NEEDS_ATTENTION : "primary failed");
     }
     boolean hasProblem =
         EnumText.tone(cluster.getVerdict()) == Tone.UNSETTLED

@@ -137,12 +137,18 @@ final class EntryCodec {
   private static CommandProto.Command write(ReplicatedCommand command) {
     var builder = CommandProto.Command.newBuilder();
     switch (command) {
-      case ReplicatedCommand.Register(var node, var settings, var outdated, var observed) ->
+      case ReplicatedCommand.Register(
+              var node,
+              var settings,
+              var outdated,
+              var observed,
+              long enrolmentIndex) ->
           builder.setRegister(
               CommandProto.Register.newBuilder()
                   .setNode(node.name())
                   .setSettings(ValueMapper.write(settings))
                   .setOutdated(outdated)
+                  .setEnrolmentIndex(enrolmentIndex)
                   .setObserved(observed));
       case ReplicatedCommand.UpdateSettings(var node, var settings) ->
           builder.setUpdateSettings(
@@ -270,7 +276,8 @@ final class EntryCodec {
               new NodeId(command.getRegister().getNode()),
               ValueMapper.read(command.getRegister().getSettings()),
               command.getRegister().getOutdated(),
-              command.getRegister().getObserved());
+              command.getRegister().getObserved(),
+              command.getRegister().getEnrolmentIndex());
       case UPDATE_SETTINGS ->
           new ReplicatedCommand.UpdateSettings(
               new NodeId(command.getUpdateSettings().getNode()),

@@ -246,7 +246,8 @@ final class StateCodec {
         StateProto.Node.newBuilder()
             .setId(id.name())
             .setSettings(ValueMapper.write(node.settings()))
-            .setEnrolled(node.registrationIndex());
+            .setEnrolled(node.registrationIndex())
+            .setEnrolmentIndex(node.enrolmentIndex());
     node.observed().map(AdoptionCodec::write).ifPresent(builder::setObserved);
     node.grant().ifPresent(grant -> builder.setSyncStandbyGrant(ValueMapper.write(grant)));
     node.rebuild()
@@ -269,6 +270,7 @@ final class StateCodec {
     return new Node(
         ValueMapper.read(node.getSettings()),
         node.getEnrolled(),
+        node.getEnrolmentIndex(),
         node.hasSyncStandbyGrant()
             ? Optional.of(ValueMapper.read(node.getSyncStandbyGrant()))
             : Optional.empty(),

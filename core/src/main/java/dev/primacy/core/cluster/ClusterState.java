@@ -648,7 +648,10 @@ public record ClusterState(
               ? Optional.of(Node.Observed.UNTIL_ADOPTED)
               : nodes.find(c.node()).flatMap(Node::observed);
       nodes =
-          nodes.with(c.node(), new Node(c.settings(), index, Optional.empty(), rebuild, observed));
+          nodes.with(
+              c.node(),
+              new Node(
+                  c.settings(), index, c.enrolmentIndex(), Optional.empty(), rebuild, observed));
     }
 
     void updateSettings(ReplicatedCommand.UpdateSettings c) {

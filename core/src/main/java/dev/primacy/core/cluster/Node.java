@@ -9,6 +9,8 @@ import java.util.OptionalLong;
  *
  * @param registrationIndex the log index of its last registration; an agent whose memory is newer
  *     must register again
+ * @param enrolmentIndex that of the agent that was registered; one that enrolled earlier was
+ *     replaced
  * @param grant its current right to count as a synchronous standby
  * @param rebuild the order to replace its data directory, until it gets a new grant
  * @param observed present while it has data that Primacy has neither made nor adopted
@@ -16,6 +18,7 @@ import java.util.OptionalLong;
 public record Node(
     NodeSettings settings,
     long registrationIndex,
+    long enrolmentIndex,
     Optional<SyncStandbyGrant> grant,
     Optional<Rebuild> rebuild,
     Optional<Observed> observed) {
@@ -39,17 +42,18 @@ public record Node(
   public record Rebuild(long order, RebuildReason reason, boolean voidsData) {}
 
   Node withSettings(NodeSettings next) {
-    return new Node(next, registrationIndex, grant, rebuild, observed);
+    return new Node(next, registrationIndex, enrolmentIndex, grant, rebuild, observed);
   }
 
   Node withGrant(Optional<SyncStandbyGrant> next) {
-    return new Node(settings, registrationIndex, next, Optional.empty(), observed);
+    return new Node(settings, registrationIndex, enrolmentIndex, next, Optional.empty(), observed);
   }
 
   Node withoutGrant() {
     return new Node(
         settings,
         registrationIndex,
+        enrolmentIndex,
         Optional.empty(),
         rebuild.filter(Rebuild::voidsData),
         observed);
@@ -57,12 +61,18 @@ public record Node(
 
   Node withRebuild(Rebuild next) {
     return new Node(
-        settings, registrationIndex, Optional.empty(), Optional.of(next), Optional.empty());
+        settings,
+        registrationIndex,
+        enrolmentIndex,
+        Optional.empty(),
+        Optional.of(next),
+        Optional.empty());
   }
 
   /** Returns this node without a grant and without an order to rebuild. */
   Node withObserved(Optional<Observed> next) {
-    return new Node(settings, registrationIndex, Optional.empty(), Optional.empty(), next);
+    return new Node(
+        settings, registrationIndex, enrolmentIndex, Optional.empty(), Optional.empty(), next);
   }
 
   public boolean isDiscarded() {

@@ -31,11 +31,13 @@ public sealed interface ReplicatedCommand {
    *     missing when the record was recovered. Its data then count for nothing until they are
    *     replaced
    * @param observed whether it brings data that Primacy has neither made nor adopted
+   * @param enrolmentIndex that of its agent; 0 keeps no earlier agent out
    */
-  record Register(NodeId node, NodeSettings settings, boolean outdated, boolean observed)
+  record Register(
+      NodeId node, NodeSettings settings, boolean outdated, boolean observed, long enrolmentIndex)
       implements ReplicatedCommand {
     public Register(NodeId node, NodeSettings settings, boolean outdated) {
-      this(node, settings, outdated, false);
+      this(node, settings, outdated, false, 0);
     }
 
     public Register(NodeId node, NodeSettings settings) {

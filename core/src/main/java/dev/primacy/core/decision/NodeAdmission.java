@@ -87,7 +87,7 @@ public final class NodeAdmission {
   static Optional<ReplicatedCommand> register(ClusterView view) {
     for (NodeId id : view.observationsByNode().keySet()) {
       Optional<AgentReport> report = view.report(id);
-      if (report.isEmpty()) {
+      if (report.isEmpty() || report.get().isReplaced(view.state())) {
         continue;
       }
       Optional<Node> node = view.state().nodes().find(id);
@@ -96,7 +96,8 @@ public final class NodeAdmission {
         boolean isNew = node.isEmpty() && !view.state().isObserved();
         boolean observed = isNew && bringsOwnData(view.state(), report.get());
         boolean outdated = isNew && !observed && hasUnknownData(view, report.get().memory());
-        return Optional.of(new Register(id, report.get().settings(), outdated, observed));
+        return Optional.of(
+            new Register(id, report.get().settings(), outdated, observed, enrolmentIndex));
       }
       if (!node.get().settings().equals(report.get().settings())) {
         return Optional.of(new UpdateSettings(id, report.get().settings()));

@@ -92,6 +92,14 @@ public record AgentMemory(
     return isPaused() || isObserving();
   }
 
+  /**
+   * Whether this agent cannot be that of the epoch's confirmed primary, which has promised the
+   * epoch. Only a primary that was paused or observed hears of its epoch later.
+   */
+  public boolean hasMissed(Epoch epoch) {
+    return !isPassive() && !accepted.epoch().equals(Epoch.NONE) && accepted.epoch().isBefore(epoch);
+  }
+
   /** Whether the agent only observes, and has nothing left to undo on its server. */
   public boolean hasLetGo() {
     return goal instanceof Goal.Observe && token == 0;

@@ -53,6 +53,16 @@ public record AgentReport(
         && promised().equals(state.epoch());
   }
 
+  /** Whether an agent that enrolled later has been registered under this one's name. */
+  public boolean isReplaced(ClusterState state) {
+    return memory.enrolled()
+        && state
+            .nodes()
+            .find(node)
+            .filter(n -> memory.enrolmentIndex() < n.enrolmentIndex())
+            .isPresent();
+  }
+
   /** Whether the agent has enrolled, and the cluster's record has not changed since. */
   public boolean hasJustEnrolled(ClusterState state) {
     return memory.goal() instanceof Goal.Enrol

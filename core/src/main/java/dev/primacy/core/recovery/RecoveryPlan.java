@@ -90,7 +90,9 @@ public record RecoveryPlan(
       ClusterRecoverySource newest, Collection<ClusterRecoverySource> sources) {
     ClusterState record = newest.record();
     SortedMap<NodeId, ClusterRecoverySource> heard = new TreeMap<>();
-    sources.stream().filter(t -> isOf(record, t)).forEach(t -> heard.put(t.node(), t));
+    sources.stream()
+        .filter(t -> isOf(record, t) && !t.report().isReplaced(record))
+        .forEach(t -> heard.put(t.node(), t));
     SortedSet<NodeId> missing = new TreeSet<>(record.nodes().ids());
     missing.removeAll(heard.keySet());
     return new RecoveryPlan(

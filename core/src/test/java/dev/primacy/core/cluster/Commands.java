@@ -181,7 +181,7 @@ final class Commands {
 
   private static void adoption(List<ReplicatedCommand> commands) {
     commands.add(new ReplicatedCommand.Release(Optional.of(A)));
-    commands.add(new ReplicatedCommand.Register(LATE_NODE, NodeSettings.at("c:1"), false, true));
+    commands.add(new ReplicatedCommand.Register(LATE_NODE, NodeSettings.at("c:1"), false, true, 1));
     commands.add(new ReplicatedCommand.NodeAdopted(LATE_NODE));
     for (NodeId other : List.of(A, B, LATE_NODE)) {
       commands.add(

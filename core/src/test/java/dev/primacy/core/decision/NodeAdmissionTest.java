@@ -386,7 +386,7 @@ final class NodeAdmissionTest {
             .as("a decision that the log would refuse")
             .isNotEqualTo(cluster.state());
         yield switch (command) {
-          case ReplicatedCommand.Register(var node, _, boolean outdated, _) ->
+          case ReplicatedCommand.Register(var node, _, boolean outdated, _, _) ->
               "register " + node + (outdated ? " outdated" : "");
           case ReplicatedCommand.UpdateSettings(var node, _) -> "describe " + node;
           case ReplicatedCommand.Bootstrap(var node) -> "found " + node;

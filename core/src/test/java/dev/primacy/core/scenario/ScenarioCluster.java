@@ -272,7 +272,7 @@ final class ScenarioCluster {
   /** Formats a command as a line of the log, given the state after it was applied. */
   private static String logLine(ReplicatedCommand command, ClusterState after) {
     return switch (command) {
-      case ReplicatedCommand.Register(var node, _, _, _) -> "Register " + node;
+      case ReplicatedCommand.Register(var node, _, _, _, _) -> "Register " + node;
       case ReplicatedCommand.UpdateSettings(var node, _) -> "UpdateSettings " + node;
       case ReplicatedCommand.Bootstrap(var node) -> "Bootstrap " + node;
       case ReplicatedCommand.Bootstrapped _ -> "Bootstrapped";

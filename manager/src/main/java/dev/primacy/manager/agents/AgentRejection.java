@@ -1,7 +1,11 @@
 package dev.primacy.manager.agents;
 
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.events.LogLine;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.tls.CertificateHolder;
+import java.util.List;
 import java.util.OptionalLong;
 
 /**
@@ -37,6 +41,23 @@ final class AgentRejection {
     return ("node %s of cluster %s is served by another agent, for the server at %s;"
             + " nothing was changed; give this one another name (agent.node), or stop that one")
         .formatted(key.node(), key.cluster(), address);
+  }
+
+  static String replaced(AgentReport report, String host, ClusterState state) {
+    return ("%s at %s was replaced: a newer host has joined under this name, at %s. The cluster ignores the old host, %s."
+            + " On the old host: systemctl disable --now primacy-agent. To use it again, see \"Replace a host\" in the guide on hosts")
+        .formatted(
+            report.node(),
+            host,
+            state.nodes().find(report.node()).orElseThrow().settings().address(),
+            report.memory().managesServer()
+                ? "whose agent keeps its PostgreSQL stopped and its data untouched"
+                : "whose PostgreSQL is only observed, so stop it yourself");
+  }
+
+  static String duplicate(NodeId node, List<AgentStream> streams) {
+    return "%s has two agents, for the servers at %s, so it gets no orders and no failover. On the host that is a copy: systemctl disable --now primacy-agent"
+        .formatted(node, LogLine.listOf(streams.stream().map(AgentStream::describeHost).toList()));
   }
 
   static String foreign(AgentStreams.Key key, AgentReport report, OptionalLong wanted) {

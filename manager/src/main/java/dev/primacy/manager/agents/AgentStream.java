@@ -10,6 +10,7 @@ import dev.primacy.api.v1.PeerProbed;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.manager.rpc.CallerHost;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.tls.CertificateHolder;
@@ -36,6 +37,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
   private final AgentStreams streams;
   private final ServerCallStreamObserver<ManagerMessage> answers;
   private final Metrics metrics;
+  private final String origin = CallerHost.current();
   // Guarded by answers.
   private boolean ended;
   private volatile AgentStreams.@Nullable Key key;
@@ -93,6 +95,13 @@ final class AgentStream implements StreamObserver<AgentMessage> {
   /** Returns the address of the node's server, as the agent gave it. */
   String address() {
     return address;
+  }
+
+  /** Also says where the agent connects from, because a copied host gives the same address. */
+  String describeHost() {
+    return address.startsWith(origin + ":")
+        ? address
+        : "%s (connected from %s)".formatted(address, origin);
   }
 
   @Override

@@ -68,9 +68,9 @@ import org.slf4j.LoggerFactory;
  * Serves the agents' streams to this manager, and decides which agents to accept.
  *
  * <p>Two live streams of different processes may claim the same node. If both agents have a state
- * file, a host was copied: the node counts as a duplicate, and neither agent is trusted until one
- * stream is gone. An agent without a state file is rejected instead, and the other one is not
- * disturbed.
+ * file and neither was replaced, a host was copied: the node counts as a duplicate, and neither
+ * agent is trusted until one stream is gone. An agent without a state file is rejected instead, and
+ * the other one is not disturbed.
  */
 public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
@@ -154,11 +154,19 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
   private void send(Key node, ManagerMessage message) {
     AgentStream stream = newest(node);
-    // A frozen agent may have kept its stream while its cluster was deleted and created again.
-    if (stream != null
-        && stream.lastReport().filter(last -> wasDeleted(states.get(), node, last)).isEmpty()) {
+    if (stream != null && stream.lastReport().filter(last -> isOutdated(node, last)).isEmpty()) {
       stream.send(message);
     }
+  }
+
+  /**
+   * A frozen agent may have kept its stream while it was replaced, or its cluster was deleted and
+   * created again.
+   */
+  private boolean isOutdated(Key node, AgentReport last) {
+    AllClusters all = states.get();
+    return wasDeleted(all, node, last)
+        || all.find(node.cluster()).filter(last::isReplaced).isPresent();
   }
 
   /**
@@ -193,9 +201,20 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
     return group.get();
   }
 
-  /** Returns the agents that were lately refused because of their data. */
-  public List<NodeProblem> refused(ClusterState state) {
-    return refused.of(state);
+  /** Returns the agents that were lately refused, and those that claim the same node. */
+  public synchronized List<NodeProblem> refused(ClusterState state) {
+    List<NodeProblem> found = new ArrayList<>(refused.of(state));
+    streamsOf(state.id())
+        .forEach((node, all) -> {
+          if (all.size() > 1) {
+            found.add(
+                NodeProblem.newBuilder()
+                    .setNode(node.name())
+                    .setProblem(AgentRejection.duplicate(node, all))
+                    .build());
+          }
+        });
+    return found;
   }
 
   public ConfigurationQuestions configurations() {
@@ -452,14 +471,30 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
             AgentRejection.claimed(key, other.map(AgentStream::address).orElse("")));
         yield false;
       }
+      case REPLACED -> {
+        close(stream, key);
+        turnAway(stream, key, report, state);
+        yield false;
+      }
       case FOREIGN_DATA -> {
         close(stream, key);
         String reason = AgentRejection.foreign(key, report, state.systemId());
-        refused.add(key, reason);
+        refused.addForeign(key, "the agent of %s was refused: %s".formatted(key.node(), reason));
         stream.refuse(Refusal.Reason.FOREIGN_DATA, reason);
         yield false;
       }
     };
+  }
+
+  /** The agent goes on running and connecting, so that it keeps its server stopped. */
+  private void turnAway(AgentStream stream, Key key, AgentReport report, ClusterState state) {
+    String reason = AgentRejection.replaced(report, stream.describeHost(), state);
+    if (refused.addReplaced(key, reason)) {
+      LOGGER.atWarn().addKeyValue("cluster", key.cluster()).log("{}", reason);
+    }
+    Order order = AgentAcceptance.orderForReplaced(state, report);
+    stream.send(ManagerMessage.newBuilder().setOrder(OrderMapper.write(order)).build());
+    stream.refuse(Refusal.Reason.NAME_TAKEN, reason);
   }
 
   private Optional<AgentStream> other(AgentStream stream, Key key) {
@@ -513,8 +548,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
       LOGGER
           .atError()
           .addKeyValue("cluster", key.cluster())
-          .log(
-              "{} has two agents, so it gets no orders and no failover; stop the copy", key.node());
+          .log("{}", AgentRejection.duplicate(key.node(), all));
     }
     post(key, all);
   }

@@ -4,43 +4,51 @@ import dev.primacy.api.v1.NodeProblem;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.os.Deadline;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Map;
 
-/**
- * Remembers the agents that were refused because of their data. They end, so only their logs would
- * show it.
- */
+/** Remembers the agents that were refused, so that the status can show them. */
 final class RefusedAgents {
 
-  private static final Duration SHOWN_FOR = Duration.ofDays(1);
+  // An agent with foreign data ends. A replaced one connects again for as long as it runs.
+  private static final Duration FOREIGN_SHOWN_FOR = Duration.ofDays(1);
+  private static final Duration REPLACED_SHOWN_FOR = Duration.ofSeconds(10);
   private static final int MOST = 100;
 
-  private record Refused(String reason, Deadline shownUntil) {}
+  private record Refused(AgentStreams.Key agent, String reason, boolean isForeign) {}
 
-  private final SortedMap<AgentStreams.Key, Refused> refused = new TreeMap<>();
+  private final Map<Refused, Deadline> shownUntil = new LinkedHashMap<>();
 
-  synchronized void add(AgentStreams.Key agent, String reason) {
-    refused.values().removeIf(each -> each.shownUntil().hasPassed());
-    if (refused.size() < MOST) {
-      refused.put(agent, new Refused(reason, Deadline.in(SHOWN_FOR)));
-    }
+  synchronized void addForeign(AgentStreams.Key agent, String reason) {
+    shownUntil.keySet().removeIf(each -> each.isForeign() && each.agent().equals(agent));
+    boolean _ = add(new Refused(agent, reason, true), FOREIGN_SHOWN_FOR);
+  }
+
+  /** Returns whether this refusal is news. */
+  synchronized boolean addReplaced(AgentStreams.Key agent, String reason) {
+    return add(new Refused(agent, reason, false), REPLACED_SHOWN_FOR);
+  }
+
+  private boolean add(Refused refused, Duration time) {
+    shownUntil.values().removeIf(Deadline::hasPassed);
+    return shownUntil.size() < MOST && shownUntil.put(refused, Deadline.in(time)) == null;
   }
 
   synchronized List<NodeProblem> of(ClusterState state) {
-    refused
+    shownUntil.values().removeIf(Deadline::hasPassed);
+    shownUntil
         .keySet()
-        .removeIf(agent ->
-            agent.cluster().equals(state.id())
-                && (state.isObserved() || state.nodes().find(agent.node()).isPresent()));
-    return refused.entrySet().stream()
-        .filter(each ->
-            each.getKey().cluster().equals(state.id()) && !each.getValue().shownUntil().hasPassed())
+        .removeIf(each ->
+            each.isForeign()
+                && each.agent().cluster().equals(state.id())
+                && (state.isObserved() || state.nodes().find(each.agent().node()).isPresent()));
+    return shownUntil.keySet().stream()
+        .filter(each -> each.agent().cluster().equals(state.id()))
         .map(each ->
             NodeProblem.newBuilder()
-                .setNode(each.getKey().node().name())
-                .setProblem(each.getValue().reason())
+                .setNode(each.agent().node().name())
+                .setProblem(each.reason())
                 .build())
         .toList();
   }

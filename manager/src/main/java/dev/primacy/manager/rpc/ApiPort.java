@@ -89,6 +89,7 @@ public final class ApiPort {
             .permitKeepAliveWithoutCalls(true)
             .callExecutor(ApiPort::executor)
             // gRPC runs the last interceptor first.
+            .intercept(new CallerHost())
             .intercept(new RequestAudit(history))
             .intercept(new ControlCharacterFilter());
     return tls.isPresent()

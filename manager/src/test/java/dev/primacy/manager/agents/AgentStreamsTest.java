@@ -11,6 +11,8 @@ import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.MemoryBuilder;
@@ -200,6 +202,31 @@ final class AgentStreamsTest {
     assertThat(next())
         .as("a control loop that has just started may have missed it")
         .isEqualTo(new ControllerInput.Connection(new NodeId("b"), true, true));
+    assertThat(streams.refused(state).getFirst().getProblem())
+        .contains("host1:5432", "host2:5432", "127.0.0.1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReplacedHostIsStoppedAndDisturbsNobody(boolean successorRuns) throws InterruptedException {
+    var successor =
+        new ReplicatedCommand.Register(
+            new NodeId("b"), NodeSettings.at("host2:5432"), false, false, 50);
+    all = FakeLog.only(state.apply(successor, state.revision(), 51, 0));
+    if (successorRuns) {
+      agent("b", 2)
+          .report(MemoryBuilder.aMemory().enrolmentIndex(50).build(), FactsBuilder.facts().build());
+      assertThat(next()).isInstanceOf(ControllerInput.Connection.class);
+      assertThat(next()).isInstanceOf(ControllerInput.Reported.class);
+    }
+
+    CallingAgent old = agent("b", 1);
+    old.report(ENROLLED, FactsBuilder.facts().build());
+
+    assertThat(old.refusal().message()).contains("was replaced", "host1:5432", "host2:5432");
+    assertThat(old.orders()).extracting(Order::goal).containsExactly(new Goal.Stopped());
+    assertThat(streams.refused(state).getFirst().getProblem()).isEqualTo(old.refusal().message());
+    assertThat(inbox).isEmpty();
   }
 
   @Test

@@ -25,7 +25,7 @@ public final class LoopbackServer implements AutoCloseable {
     NettyServerBuilder builder =
         tls.isPresent()
             ? ApiPort.server(address, tls, _ -> {})
-            : NettyServerBuilder.forAddress(address);
+            : NettyServerBuilder.forAddress(address).intercept(new CallerHost());
     services.forEach(builder::addService);
     server = builder.build().start();
   }
