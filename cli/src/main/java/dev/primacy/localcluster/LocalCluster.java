@@ -385,9 +385,7 @@ public final class LocalCluster implements AutoCloseable {
     if (plan.isAsync()) {
       request
           .addSettings(setting(ConfigurationKeys.STANDBYS, 0))
-          .addSettings(setting(ConfigurationKeys.MAX_DATA_LOSS, MOST_LOST_BYTES))
-          .addSettings(setting(ConfigurationKeys.ON_MANAGERS_LOST, "stop"))
-          .addSettings(setting(ConfigurationKeys.LEASE_WITHOUT_WATCHDOG, "accepted"));
+          .addSettings(setting(ConfigurationKeys.MAX_DATA_LOSS, MOST_LOST_BYTES));
     }
     try (ManagerClient patient =
         new ManagerClient(plan.managerAddresses(), LEADER_AGREED, plan.certificate())) {

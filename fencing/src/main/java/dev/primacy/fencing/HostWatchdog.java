@@ -17,6 +17,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Backs the lease of a primary with the host's watchdog. The device is fed only while the lease is
@@ -104,7 +105,12 @@ public final class HostWatchdog implements AutoCloseable {
     if (!now().isBefore(testAt)) {
       testAt = now().plus(BETWEEN_TESTS);
       Optional<String> found = device.obstacle();
-      found.filter(_ -> !found.equals(obstacle)).ifPresent(why -> LOGGER.warn("{}", sentence(why)));
+      found
+          .filter(_ -> !found.equals(obstacle))
+          .ifPresent(why ->
+              LOGGER
+                  .atLevel(settings.optional() ? Level.INFO : Level.WARN)
+                  .log("{}", sentence(why)));
       obstacle = found;
     }
   }
@@ -200,6 +206,9 @@ public final class HostWatchdog implements AutoCloseable {
 
   /** Adds the device to the agent's report, or what is wrong with it. */
   public synchronized void describe(ServerDetails.Builder details) {
+    if (settings.optional() && obstacle.or(() -> failure).isPresent()) {
+      return;
+    }
     obstacle
         .or(() -> failure)
         .map(why ->

@@ -8,8 +8,9 @@ import java.time.Duration;
  * The watchdog of a host's file.
  *
  * @param timeout the least timeout to ask for; a longer lease raises it
+ * @param optional whether a device that cannot be used is no problem
  */
-public record WatchdogSettings(Path device, Duration timeout) {
+public record WatchdogSettings(Path device, Duration timeout, boolean optional) {
 
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
 

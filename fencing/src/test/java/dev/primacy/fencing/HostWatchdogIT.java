@@ -79,7 +79,8 @@ final class HostWatchdogIT {
   }
 
   private HostWatchdog agent(StandInWatchdog device, Optional<Lease> lease) {
-    HostWatchdog watchdog = new HostWatchdog(new WatchdogSettings(device.device(), SECOND), lease);
+    HostWatchdog watchdog =
+        new HostWatchdog(new WatchdogSettings(device.device(), SECOND, false), lease);
     opened.push(watchdog);
     return watchdog;
   }

@@ -1,6 +1,7 @@
 package dev.primacy.wire;
 
 import dev.primacy.api.v1.Absence;
+import dev.primacy.api.v1.AcceptedFence;
 import dev.primacy.api.v1.FailoverBlocker;
 import dev.primacy.api.v1.FailoverCheck;
 import dev.primacy.api.v1.Fencing;
@@ -17,6 +18,7 @@ import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.api.v1.ZoneLossOutcome;
 import dev.primacy.core.cluster.ClusterTopology;
+import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.durability.PrimaryEpoch;
@@ -96,6 +98,8 @@ public final class ApiEnums {
 
   public static final EnumMapping<FailoverReadiness.Blocker, FailoverBlocker> FAILOVER_BLOCKER =
       EnumMapping.of(FailoverReadiness.Blocker.class, FailoverBlocker.class);
+  public static final EnumMapping<LossPolicy.Fence, AcceptedFence> ACCEPTED_FENCE =
+      EnumMapping.of(LossPolicy.Fence.class, AcceptedFence.class);
 
   public static final EnumMapping<Verdict, dev.primacy.api.v1.Verdict> VERDICT =
       EnumMapping.of(Verdict.class, dev.primacy.api.v1.Verdict.class);

@@ -39,6 +39,7 @@ import dev.primacy.core.operation.PhaseTime;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.wal.Position;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Converts operations and their evidence to protobuf and back, for the API and for the Raft log.
@@ -209,7 +210,7 @@ public final class OperationMapper {
         count.getNeeded());
   }
 
-  private static dev.primacy.api.v1.Completeness write(Completeness completeness) {
+  public static dev.primacy.api.v1.Completeness write(Completeness completeness) {
     var builder =
         dev.primacy.api.v1.Completeness.newBuilder().setEpoch(completeness.epoch().number());
     switch (completeness) {
@@ -255,7 +256,8 @@ public final class OperationMapper {
               .setCandidate(f.candidate().name())
               .setRule(f.rule())
               .setDistanceBytes(f.distanceBytes())
-              .setUnseenBytes(f.unseenBytes());
+              .setUnseenBytes(f.unseenBytes().orElse(0))
+              .setUnseenUnknown(f.unseenBytes().isEmpty());
     }
     return builder.build();
   }
@@ -290,7 +292,9 @@ public final class OperationMapper {
                   message.getRule(),
                   new NodeId(node),
                   message.getDistanceBytes(),
-                  message.getUnseenBytes());
+                  message.getUnseenUnknown()
+                      ? OptionalLong.empty()
+                      : OptionalLong.of(message.getUnseenBytes()));
           case COMPLETENESS_KIND_UNSPECIFIED, UNRECOGNIZED ->
               throw new IllegalArgumentException("unknown kind of completeness");
         };

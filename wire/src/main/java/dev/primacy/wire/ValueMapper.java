@@ -4,6 +4,7 @@ import com.google.protobuf.Message;
 import dev.primacy.api.v1.AsyncFallbackMode;
 import dev.primacy.api.v1.Generation;
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
+import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.durability.DurabilityRule;
@@ -156,15 +157,32 @@ public final class ValueMapper {
             .setRemoteApply(policy.remoteApply())
             .setOtherZone(policy.otherZone())
             .setAsyncFallback(write(policy.asyncFallback()))
-            .setLossBoundBytes(policy.lossBoundBytes())
             .setTimes(write(policy.times()));
     builder
         .getBudgetBuilder()
         .setFailovers(policy.budget().failovers())
         .setCalm(write(policy.budget().calm()));
+    policy.loss().maxDataLoss().ifPresent(builder::setLossBoundBytes);
+    policy.loss().maxLagLastSeen().ifPresent(builder::setMaxLagLastSeenBytes);
+    if (policy.loss().fence() != LossPolicy.Fence.LEASE) {
+      builder.setFence(ApiEnums.ACCEPTED_FENCE.write(policy.loss().fence()));
+    }
     policy.lease().map(ValueMapper::write).ifPresent(builder::setLease);
     policy.isolationLimit().map(ValueMapper::write).ifPresent(builder::setIsolationLimit);
     return builder.build();
+  }
+
+  public static LossPolicy readLossInForce(dev.primacy.api.v1.Policy policy) {
+    return readLoss(policy).inForceWith(policy.getRequired());
+  }
+
+  private static LossPolicy readLoss(dev.primacy.api.v1.Policy policy) {
+    return new LossPolicy(
+        Optional.of(policy.getLossBoundBytes()).filter(_ -> policy.hasLossBoundBytes()),
+        Optional.of(policy.getMaxLagLastSeenBytes()).filter(_ -> policy.hasMaxLagLastSeenBytes()),
+        policy.hasFence()
+            ? ApiEnums.ACCEPTED_FENCE.read(policy.getFence())
+            : LossPolicy.Fence.LEASE);
   }
 
   public static Policy read(dev.primacy.api.v1.Policy policy) {
@@ -172,7 +190,7 @@ public final class ValueMapper {
     return new Policy(
         policy.getRequired(),
         read(policy.getAsyncFallback()),
-        policy.getLossBoundBytes(),
+        readLoss(policy),
         read(policy.getTimes()),
         policy.hasLease() ? Optional.of(read(policy.getLease())) : Optional.empty(),
         new Policy.Budget(policy.getBudget().getFailovers(), read(policy.getBudget().getCalm())),

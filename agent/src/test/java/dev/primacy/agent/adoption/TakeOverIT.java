@@ -247,7 +247,7 @@ class TakeOverIT {
           new Policy(
               p.required(),
               p.asyncFallback(),
-              p.lossBoundBytes(),
+              p.loss(),
               p.times(),
               p.lease(),
               p.budget(),

@@ -98,6 +98,7 @@ public final class AdoptCommand extends FormattedCommand {
       PlanText.of(plan).stream()
           .map(remote.style()::plain)
           .forEach((format == Format.TABLE ? context.out() : context.err())::println);
+      risk(plan).ifPresent((format == Format.TABLE ? context.out() : context.err())::println);
       context.out().flush();
     }
     ConfirmationPrompt.ask(
@@ -110,10 +111,17 @@ public final class AdoptCommand extends FormattedCommand {
                 discard.isEmpty() ? "" : ", and DELETE the data of " + String.join(", ", discard)));
   }
 
+  private static Optional<String> risk(AdoptResponse plan) {
+    return Optional.of(plan.getRisk()).filter(risk -> !risk.isEmpty()).map("Risk: %s."::formatted);
+  }
+
   private void report(AdoptResponse answer) {
     boolean isRefused = answer.getOutcome() == AdoptionOutcome.ADOPTION_OUTCOME_REFUSED;
     List<String> lines =
         new ArrayList<>(isRefused && !dryRun ? PlanText.obstacles(answer) : PlanText.of(answer));
+    if (dryRun && answer.getGuarantees().isEmpty()) {
+      risk(answer).ifPresent(lines::add);
+    }
     String command =
         "primacy adopt "
             + answer.getCluster()

@@ -16,6 +16,7 @@ import dev.primacy.core.units.Amounts;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
+import dev.primacy.wire.ValueMapper;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,10 +57,6 @@ public final class ClusterCommand implements Runnable {
             "synchronous.standbys=0",
             "--max-data-loss",
             "failover.max_data_loss=SIZE",
-            "--on-managers-lost",
-            "failover.on_managers_lost=keep|stop",
-            "--lease-without-watchdog",
-            "failover.lease_without_watchdog=accepted",
             "--isolation-limit",
             "failover.isolation_limit=TIME",
             "--max-failovers",
@@ -143,8 +140,8 @@ public final class ClusterCommand implements Runnable {
       Policy policy = created.getPolicy();
       String rule =
           policy.getRequired() == 0
-              ? "commits wait for no standby, and an automatic failover may lose up to %s of WAL"
-                      .formatted(Amounts.bytes(policy.getLossBoundBytes()))
+              ? "commits wait for no standby, and an automatic failover may lose "
+                  + ValueMapper.readLossInForce(policy).describe()
                   + lease(policy)
               : "each commit waits for %d synchronous standby%s"
                       .formatted(policy.getRequired(), policy.getRequired() == 1 ? "" : "s")

@@ -120,7 +120,8 @@ final class AgentSection {
     WatchdogSettings watchdog =
         new WatchdogSettings(
             given.required("device", SettingType.PATH),
-            given.optional("timeout", WATCHDOG_TIMEOUT, WatchdogSettings.DEFAULT_TIMEOUT));
+            given.optional("timeout", WATCHDOG_TIMEOUT, WatchdogSettings.DEFAULT_TIMEOUT),
+            given.optional("optional", SettingType.FLAG, false));
     given.reportUnknown();
     return watchdog;
   }

@@ -181,14 +181,23 @@ public final class ExplainText {
     if (accepted) {
       return "acknowledged commits may be lost; an operator accepted this";
     }
-    long most =
-        choice.getCompletenessList().stream()
-            .mapToLong(c -> c.getDistanceBytes() + c.getUnseenBytes())
-            .sum();
-    return most == 0
-        ? "the chosen node holds every commit that waited for a standby"
-        : "up to %s of acknowledged commits may be lost, as the policy allows"
-            .formatted(Amounts.bytes(most));
+    return choice.getCompletenessList().stream()
+            .anyMatch(c -> c.getKind() == CompletenessKind.COMPLETENESS_KIND_FLOOR_HELD)
+        ? "acknowledged commits may be lost, as the policy allows"
+        : "the chosen node holds every commit that waited for a standby";
+  }
+
+  static String knownAndPossibleLoss(Completeness proof) {
+    return "known loss: %s of WAL; possible loss: %s"
+        .formatted(
+            Amounts.bytes(proof.getDistanceBytes()),
+            proof.getUnseenUnknown()
+                ? "also all that the primary wrote after its last report, an unknown amount"
+                : proof.getUnseenBytes() == 0
+                    ? "also what the primary wrote just after its last report"
+                    : "about %s, if the primary wrote on until it was fenced"
+                        .formatted(
+                            Amounts.bytes(proof.getDistanceBytes() + proof.getUnseenBytes())));
   }
 
   private static String fence(FencingEvidence fence) {
@@ -251,16 +260,8 @@ public final class ExplainText {
               "%s holds all WAL up to %s, where its primary was stopped"
                   .formatted(candidate, position(proof.getPosition()));
           case COMPLETENESS_KIND_FLOOR_HELD ->
-              "rule %d waits for no standby; %s is at most %s behind the last known WAL%s"
-                  .formatted(
-                      proof.getRule(),
-                      candidate,
-                      Amounts.bytes(proof.getDistanceBytes()),
-                      proof.getUnseenBytes() == 0
-                          ? ""
-                          : ", and "
-                              + Amounts.bytes(proof.getUnseenBytes())
-                              + " may have been written since");
+              "rule %d waits for no standby; %s"
+                  .formatted(proof.getRule(), knownAndPossibleLoss(proof));
           case COMPLETENESS_KIND_LOSS_ACCEPTED ->
               "not proven; %s lacks %s, and %s accepted a loss of %d bytes"
                   .formatted(

@@ -49,14 +49,8 @@ public final class ForcedFailoverText {
   private static String gap(UnprovenRule gap, FailoverResponse plan) {
     String node = plan.getTo();
     if (gap.getRule().equals("nobody")) {
-      String unseen =
-          plan.getUnseenBytes() == 0
-              ? ""
-              : ", minus %d bytes that the primary may have written after its last report"
-                  .formatted(plan.getUnseenBytes());
-      return "epoch %d, rule %d: commits may have waited for no standby; a failover may lose %d bytes"
-              .formatted(gap.getEpoch(), gap.getNumber(), plan.getLossBoundBytes())
-          + unseen;
+      return "epoch %d, rule %d: commits may have waited for no standby; an automatic failover may lose %s"
+          .formatted(gap.getEpoch(), gap.getNumber(), plan.getLossLimit());
     }
     return "epoch %1$d, %2$s, %3$s: the proof needs %5$d of these standbys, available: %4$s"
             .formatted(
@@ -72,6 +66,11 @@ public final class ForcedFailoverText {
 
   private static List<String> loss(FailoverResponse plan) {
     String from = plan.getFrom();
+    if (plan.getGapsCount() == 0 && plan.hasAllowedLoss()) {
+      return List.of(
+          "  ok  commits may be lost, as the policy allows; "
+              + ExplainText.knownAndPossibleLoss(plan.getAllowedLoss()));
+    }
     if (plan.getGapsCount() == 0) {
       return List.of("  ok  nothing would be lost");
     }
@@ -88,7 +87,10 @@ public final class ForcedFailoverText {
                 ? ", last heard from " + Amounts.millis(plan.getSeenMillisAgo()) + " ago"
                 : "")
             + ", %s is at %s".formatted(plan.getTo(), position(plan.getHeld())),
-        "      anything that it wrote later would be lost too, and is not included");
+        "      anything that it wrote later would be lost too, and is not included"
+            + (plan.getUnseenBytes() == 0
+                ? ""
+                : ": possibly %s more".formatted(Amounts.bytes(plan.getUnseenBytes()))));
   }
 
   private static String position(Position position) {

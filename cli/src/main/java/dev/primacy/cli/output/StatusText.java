@@ -19,6 +19,7 @@ import dev.primacy.cli.terminal.EnumText;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.wire.ValueMapper;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -235,7 +236,7 @@ public final class StatusText {
     }
     return rule.getLeasePending()
         ? Optional.of(
-            "the changed lease (failover.on_managers_lost, failover.delay) is not in force until the primary confirms it")
+            "the changed lease (failover.fence, failover.delay) is not in force until the primary confirms it")
         : Optional.empty();
   }
 
@@ -252,8 +253,8 @@ public final class StatusText {
       return "no durability rule yet" + pending;
     }
     if (durability.getRequired() == 0) {
-      return "commits wait for no standby; an automatic failover may lose up to %s of WAL%s"
-          .formatted(Amounts.bytes(cluster.getPolicy().getLossBoundBytes()), pending);
+      return "commits wait for no standby; an automatic failover may lose %s%s"
+          .formatted(ValueMapper.readLossInForce(cluster.getPolicy()).describe(), pending);
     }
     if (durability.getSyncStandbysCount() == 0) {
       return "writes hang, because no standby can acknowledge them yet" + pending;

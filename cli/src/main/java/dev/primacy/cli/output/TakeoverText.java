@@ -3,6 +3,7 @@ package dev.primacy.cli.output;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.FailoverBlocker;
 import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.PreflightWarning;
@@ -11,6 +12,8 @@ import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.api.v1.Verdict;
+import dev.primacy.core.cluster.LossPolicy;
+import dev.primacy.wire.ValueMapper;
 import java.util.Optional;
 import java.util.Set;
 
@@ -71,12 +74,17 @@ final class TakeoverText {
     return cluster.getWaiting() == NoActionReason.NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT
         ? "writes stop until %s is back, or a standby can take over".formatted(cluster.getPrimary())
         : "if %s fails now, writes stop until it is back, because %s"
-            .formatted(cluster.getPrimary(), blocker(cluster));
+            .formatted(
+                (isAboutSilentHost(cluster) ? "the host of " : "") + cluster.getPrimary(),
+                blocker(cluster));
   }
 
   private static String blocker(ClusterStatus cluster) {
     return switch (cluster.getFailoverBlocker()) {
       case FAILOVER_BLOCKER_PAUSED -> "the cluster is paused";
+      case FAILOVER_BLOCKER_NO_FENCE ->
+          "commits wait for no standby, and nothing would fence it; " + fenceRemedy(cluster);
+      case FAILOVER_BLOCKER_LOSS_ABOVE_LIMIT -> lossAboveLimit(cluster);
       case FAILOVER_BLOCKER_EXCLUDED_NODE_AHEAD ->
           "only a standby with promotion: must_not holds all WAL";
       case FAILOVER_BLOCKER_TOO_FEW_TO_ACKNOWLEDGE ->
@@ -85,6 +93,40 @@ final class TakeoverText {
       case FAILOVER_BLOCKER_NO_CANDIDATE, FAILOVER_BLOCKER_UNSPECIFIED, UNRECOGNIZED ->
           "no standby can take over";
     };
+  }
+
+  private static boolean isAboutSilentHost(ClusterStatus cluster) {
+    return cluster.getFailoverBlocker() == FailoverBlocker.FAILOVER_BLOCKER_NO_FENCE
+        || cluster.getFailoverBlocker() == FailoverBlocker.FAILOVER_BLOCKER_LOSS_ABOVE_LIMIT;
+  }
+
+  private static String fenceRemedy(ClusterStatus cluster) {
+    LossPolicy loss = ValueMapper.readLossInForce(cluster.getPolicy());
+    if (!loss.allowsLoss()) {
+      return strictLimitRemedy(cluster);
+    }
+    String orLease =
+        ", or: primacy config set %s failover.fence=lease".formatted(cluster.getName());
+    return switch (loss.fence()) {
+      case LEASE -> "wait until it has confirmed its lease";
+      case WATCHDOG -> "give it a usable agent.watchdog" + orLease;
+      case COMMAND -> "add its fence command to manager.fences" + orLease;
+    };
+  }
+
+  private static String lossAboveLimit(ClusterStatus cluster) {
+    return ValueMapper.readLossInForce(cluster.getPolicy()).limitsOnlyLag()
+        ? "every standby is too far behind; let one catch up, or: primacy config set %s failover.max_lag_last_seen=SIZE"
+            .formatted(cluster.getName())
+        : "the standbys' lag and what it may write until it is fenced exceed failover.max_data_loss; "
+            + strictLimitRemedy(cluster);
+  }
+
+  private static String strictLimitRemedy(ClusterStatus cluster) {
+    return cluster.getPolicy().getRequired() > 0
+        ? "this ends when a standby is synchronous again"
+        : "to limit only the lag last seen: primacy config unset %s failover.max_data_loss"
+            .formatted(cluster.getName());
   }
 
   private static String moreStandbys(ClusterStatus cluster) {

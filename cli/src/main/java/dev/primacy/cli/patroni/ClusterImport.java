@@ -38,6 +38,7 @@ final class ClusterImport {
     this.host = host;
     this.remarks = remarks;
     failover();
+    watchdog();
     restoreCommand();
     cloneMethods();
     parameters();
@@ -82,13 +83,36 @@ final class ClusterImport {
       set("synchronous_mode", ConfigurationKeys.STANDBYS, "0");
       set(
           "maximum_lag_on_failover",
-          ConfigurationKeys.MAX_DATA_LOSS,
+          ConfigurationKeys.MAX_LAG_LAST_SEEN,
           shared.take("maximum_lag_on_failover").orElse("1MB"));
       remarks.differs(
           "synchronous_mode",
-          "is off, so a failover can lose commits, and there is NO automatic failover if the primary's host is silent; write synchronous.standbys: 1, or see failover.on_managers_lost in docs/reference/cluster-configuration.md");
+          "is off, so an automatic failover can lose the last commits, as before. It waits for the old primary's lease, which is about half as long again as failover.delay. To lose nothing, write synchronous.standbys: 1 and remove failover.max_lag_last_seen");
     }
     synchronousCommit();
+  }
+
+  /** Patroni's default is to use /dev/watchdog if it can. */
+  private void watchdog() {
+    boolean isNamed = local.has("watchdog");
+    String mode = local.take("watchdog.mode").orElse("automatic");
+    String device = local.take("watchdog.device").orElse("/dev/watchdog");
+    boolean isRequired = mode.matches("(?i)required?");
+    boolean isAsync = document.text(ConfigurationKeys.STANDBYS).equals("0");
+    if (!(isRequired || mode.matches("(?i)auto(matic)?")) || !(isNamed || isAsync)) {
+      return;
+    }
+    host.file().put("agent.watchdog.device", device);
+    if (isRequired) {
+      set("watchdog.mode", ConfigurationKeys.FENCE, "watchdog");
+    } else {
+      host.file().put("agent.watchdog.optional", true);
+    }
+    remarks.differs(
+        "watchdog",
+        isAsync
+            ? "became agent.watchdog. Where the device works, a failover waits about three times as long as the lease, so lower failover.delay; see docs/guides/fencing.md"
+            : "became agent.watchdog, but is not armed while commits wait for a standby; see docs/guides/fencing.md");
   }
 
   private void synchronousCommit() {

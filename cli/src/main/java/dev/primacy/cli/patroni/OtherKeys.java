@@ -31,9 +31,7 @@ final class OtherKeys {
           needless(
               "bootstrap",
               "only for a new database; yours exists, and keeps its locale, roles and client rules"),
-          lost(
-              "watchdog",
-              "no watchdog is needed while commits wait for a standby; otherwise set agent.watchdog, as docs/guides/fencing.md describes"),
+          needless("watchdog", "the timeout of the watchdog follows from failover.delay"),
           lost(
               "slots",
               "existing slots stay, but Primacy creates none. Physical ones survive a failover: docs/guides/slots.md. Logical ones do ONLY on PostgreSQL 17 or later, with failover = true: docs/guides/change-data-capture.md"),
@@ -82,7 +80,9 @@ final class OtherKeys {
               "a commit waits for the fastest standbys, and a failover chooses one that has every acknowledged commit"),
           needless(
               "synchronous_(mode_strict|node_count)", "has no effect without synchronous_mode"),
-          needless("failsafe_mode", "a primary keeps running when it loses the managers"),
+          needless(
+              "failsafe_mode",
+              "is always on: without the managers, a primary goes on while its standbys follow it"),
           needless("pause|max_timelines_history", "concerns only Patroni's own state"),
           lost(
               "tags.nostream",

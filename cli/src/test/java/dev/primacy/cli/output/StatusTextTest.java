@@ -300,7 +300,7 @@ final class StatusTextTest {
     cluster.getPolicyBuilder().setLossBoundBytes(4096);
     assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
         .contains(
-            "  commits wait for no standby; an automatic failover may lose up to 4.0 kB of WAL");
+            "  commits wait for no standby; an automatic failover may lose up to 4kB of WAL (failover.max_data_loss)");
   }
 
   @Test

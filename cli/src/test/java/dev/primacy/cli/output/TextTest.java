@@ -35,7 +35,8 @@ final class TextTest {
         .setTo("n2")
         .setFencing(Fencing.FENCING_PROVABLE)
         .setLacksBytes(96)
-        .setLossBoundBytes(32)
+        .setLossLimit("32 bytes")
+        .setUnseenBytes(2048)
         .setSeen(
             Position.newBuilder()
                 .setTimeline(Timeline.newBuilder().setNumber(1))
@@ -49,7 +50,9 @@ final class TextTest {
         .setNumber(7)
         .setRule("nobody");
     assertThat(String.join("\n", ExplainText.of(answer.build(), TerminalCapabilities.PLAIN)))
-        .contains("commits may have waited for no standby; a failover may lose 32 bytes")
+        .contains(
+            "commits may have waited for no standby; an automatic failover may lose 32 bytes",
+            "possibly 2.0 kB more")
         .contains("up to 96 bytes of the WAL of n1 would be lost");
   }
 

@@ -74,6 +74,7 @@ final class ImportPatroniTest extends CommandFixture {
     assertThat(document())
         .containsExactly(
             "failover.delay=20s",
+            "failover.fence=watchdog",
             "synchronous.standbys=2",
             "synchronous.fallback=never",
             "synchronous.remote_apply=true",
@@ -114,7 +115,6 @@ final class ImportPatroniTest extends CommandFixture {
         .contains(
             "citus.group",
             "standby_cluster.host",
-            "watchdog.mode",
             "slots.debezium",
             "tags.rack",
             "callbacks.on_start",
@@ -132,7 +132,9 @@ final class ImportPatroniTest extends CommandFixture {
       textBlock =
           """
           '' | failover.delay=45s | read it only once
-          ttl: 30 | synchronous.standbys=0 | NO automatic failover
+          ttl: 30 | synchronous.standbys=0 | can lose the last commits
+          {ttl: 30, failsafe_mode: true} | failover.max_lag_last_seen=1MB | is always on
+          maximum_lag_on_failover: 4096 | failover.max_lag_last_seen=4096 | as before
           synchronous_mode: on | synchronous.fallback=30s | is not strict
           postgresql: {parameters: {synchronous_standby_names: "ANY 2 (*)"}} | synchronous.standbys=2 | any standby counts
           """)
@@ -141,6 +143,26 @@ final class ImportPatroniTest extends CommandFixture {
     shared = given;
     assertThat(document()).contains(setting);
     assertThat(out()).contains(remark);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          watchdog: {mode: required, device: /dev/watchdog1} | /dev/watchdog1 | false | true
+          watchdog: {mode: automatic} | /dev/watchdog | true | false
+          '' | /dev/watchdog | true | false
+          watchdog: {mode: off, device: /dev/watchdog1} | '' | false | false
+          """)
+  void keepsTheWatchdog(String given, String device, boolean isOptional, boolean isOnlyFence)
+      throws IOException {
+    local = local.replace("watchdog: {mode: required}", given);
+    shared = "ttl: 30";
+    assertThat(document().contains("failover.fence=watchdog")).isEqualTo(isOnlyFence);
+    String file = Files.readString(directory.resolve("primacy.yaml"));
+    assertThat(file.contains("device: " + device)).isEqualTo(!device.isEmpty());
+    assertThat(file.contains("optional: true")).isEqualTo(isOptional);
   }
 
   @Test

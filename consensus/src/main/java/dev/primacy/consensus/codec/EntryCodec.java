@@ -2,6 +2,7 @@ package dev.primacy.consensus.codec;
 
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.Entry.Change;
+import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.durability.LeaseTerms;
@@ -49,13 +50,13 @@ final class EntryCodec {
     };
   }
 
-  /** Whether the change mentions a watchdog or a fence command. */
+  /** Whether the change mentions a watchdog, a fence command or a limit on the lag. */
   private static boolean namesNewFence(Change change) {
     return switch (change) {
-      case Change.CreateCluster create -> needsWatchdog(create.configuration().policy());
-      case Change.RecoverCluster recover -> needsWatchdog(recover.record().policy());
+      case Change.CreateCluster create -> hasNewFenceOrLimit(create.configuration().policy());
+      case Change.RecoverCluster recover -> hasNewFenceOrLimit(recover.record().policy());
       case Change.InCluster(_, _, ReplicatedCommand.ChangeConfiguration next) ->
-          needsWatchdog(next.policy());
+          hasNewFenceOrLimit(next.policy());
       case Change.InCluster(_, _, ReplicatedCommand.ChangeRule next) -> next.watchdog().isPresent();
       case Change.InCluster(_, _, ReplicatedCommand.Choose choose) ->
           choose.choice().fences().stream().anyMatch(FencingEvidence.HostOff.class::isInstance);
@@ -63,8 +64,10 @@ final class EntryCodec {
     };
   }
 
-  private static boolean needsWatchdog(Policy policy) {
-    return policy.lease().filter(LeaseTerms::needsWatchdog).isPresent();
+  private static boolean hasNewFenceOrLimit(Policy policy) {
+    return policy.lease().filter(LeaseTerms::needsWatchdog).isPresent()
+        || policy.loss().fence() != LossPolicy.Fence.LEASE
+        || policy.lossInForce().maxLagLastSeen().isPresent();
   }
 
   static CommandProto.Entry write(Entry entry) {

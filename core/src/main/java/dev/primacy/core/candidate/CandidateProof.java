@@ -14,6 +14,7 @@ import static dev.primacy.core.safeguard.Safeguard.STANDBY_HOLDS_ACKNOWLEDGED;
 import static dev.primacy.core.safeguard.Safeguard.UNUSED_GRANT_COUNTS;
 import static dev.primacy.core.safeguard.Safeguard.WAIT_FOR_LEASE_EXPIRY;
 
+import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Pauses;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
@@ -30,6 +31,7 @@ import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Position;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -412,22 +414,56 @@ public final class CandidateProof {
    * 90.
    */
   private Optional<Completeness> floor(PrimaryEpoch primaryEpoch, LoggedDurabilityRule logged) {
-    long bound = view.state().policy().lossBoundBytes();
-    OptionalLong estimate = unseenBytes();
-    if (!primaryEpoch.equals(primaryEpochs.getLast()) || estimate.isEmpty()) {
+    if (!primaryEpoch.equals(primaryEpochs.getLast())) {
       return Optional.empty();
     }
-    long unseen = estimate.getAsLong();
-    for (FailoverCandidate r : candidates) {
-      long distance = view.lastSampled().map(p -> distance(r, p)).orElse(FAR);
-      boolean holds = logged.floor().filter(f -> holdsFloor(r, f)).isPresent();
-      if (distance <= bound - unseen && (holds || safeguards.isOff(ASYNC_FLOOR))) {
-        return Optional.of(
+    OptionalLong unseen = unseenBytes();
+    return candidates.stream()
+        .filter(r -> holdsEarlierCommits(r, primaryEpoch, logged) || safeguards.isOff(ASYNC_FLOOR))
+        .map(r ->
             new Completeness.FloorHeld(
-                primaryEpoch.epoch(), logged.number(), r.node(), distance, unseen));
-      }
-    }
-    return Optional.empty();
+                primaryEpoch.epoch(), logged.number(), r.node(), knownLoss(r), unseen))
+        .filter(this::isWithinLimits)
+        .min(Comparator.comparingLong(Completeness.FloorHeld::distanceBytes))
+        .map(Completeness.class::cast);
+  }
+
+  /**
+   * The WAL of the primary's last second does not count as lag. A busy primary always has megabytes
+   * on their way to healthy standbys.
+   */
+  private boolean isWithinLimits(Completeness.FloorHeld loss) {
+    LossPolicy limits = view.state().policy().lossInForce();
+    long known = loss.distanceBytes();
+    OptionalLong unseen = loss.unseenBytes();
+    return limits.maxLagLastSeen().map(most -> known - view.inFlightBytes() <= most).orElse(true)
+        && limits
+            .maxDataLoss()
+            .map(most -> unseen.isPresent() && known <= most - unseen.getAsLong())
+            .orElse(true);
+  }
+
+  /** The lag needs no sample: a restarted manager still knows how far each node had come. */
+  private long knownLoss(FailoverCandidate candidate) {
+    return view.state().policy().lossInForce().limitsOnlyLag()
+        ? MissingWal.of(view, primaryEpochs.getLast(), candidate, Optional.empty()).atLeast()
+        : view.lastSampled().map(p -> distance(candidate, p)).orElse(FAR);
+  }
+
+  /**
+   * Whether the candidate holds the commits from before the rule. If only the lag is limited, it
+   * need not have received anything since. The rules before a pending one have their own evidence,
+   * and a promotion began with all earlier commits.
+   */
+  private boolean holdsEarlierCommits(
+      FailoverCandidate r, PrimaryEpoch primaryEpoch, LoggedDurabilityRule logged) {
+    boolean endsAtPromotion =
+        primaryEpoch.origin() == PrimaryEpoch.Origin.PROMOTED
+            && logged.floor().filter(Floor.FirstWal.class::isInstance).isPresent()
+            && r.end().equals(primaryEpoch.start());
+    return logged.floor().filter(f -> holdsFloor(r, f)).isPresent()
+        || (view.state().policy().lossInForce().limitsOnlyLag()
+            && (logged.stage() == LoggedDurabilityRule.Stage.PENDING || endsAtPromotion));
   }
 
   private static long distance(FailoverCandidate candidate, Position sampled) {

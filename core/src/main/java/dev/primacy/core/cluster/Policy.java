@@ -10,7 +10,8 @@ import java.util.Optional;
  *
  * @param required W, the number of synchronous standbys that must flush a commit; 0 means
  *     asynchronous commits by choice
- * @param lossBoundBytes with W = 0, the most WAL that an automatic failover may lose
+ * @param loss what a failover may lose with W = 0, as the operator has set it; see {@link
+ *     #lossInForce}
  * @param lease the lease without which a primary with W = 0 stops itself. If empty, it goes on, and
  *     only its own agent can report that it is down
  * @param budget how many automatic failovers in succession happen without a delay
@@ -23,7 +24,7 @@ import java.util.Optional;
 public record Policy(
     int required,
     AsyncFallbackPolicy asyncFallback,
-    long lossBoundBytes,
+    LossPolicy loss,
     Times times,
     Optional<LeaseTerms> lease,
     Budget budget,
@@ -44,7 +45,7 @@ public record Policy(
       new Policy(
           1,
           new AsyncFallbackPolicy.BySize(),
-          0,
+          LossPolicy.AUTO,
           Times.DEFAULT,
           Optional.empty(),
           Budget.DEFAULT,
@@ -52,12 +53,12 @@ public record Policy(
           false,
           false);
 
-  /** Commits do not wait for standbys. */
+  /** Commits do not wait for standbys, but a failover must lose no WAL that was seen. */
   public static final Policy ASYNC =
       new Policy(
           0,
           new AsyncFallbackPolicy.BySize(),
-          0,
+          LossPolicy.ofDataLoss(0),
           Times.DEFAULT,
           Optional.empty(),
           Budget.DEFAULT,
@@ -218,11 +219,19 @@ public record Policy(
     return one.compareTo(other) < 0 ? one : other;
   }
 
+  public LossPolicy lossInForce() {
+    return loss.inForceWith(required);
+  }
+
   public Policy withLossBound(long bytes) {
+    return withLoss(LossPolicy.ofDataLoss(bytes));
+  }
+
+  public Policy withLoss(LossPolicy limits) {
     return new Policy(
         required,
         asyncFallback,
-        bytes,
+        limits,
         times,
         lease,
         budget,
@@ -233,35 +242,19 @@ public record Policy(
 
   public Policy withOtherZone(boolean promised) {
     return new Policy(
-        required,
-        asyncFallback,
-        lossBoundBytes,
-        times,
-        lease,
-        budget,
-        isolationLimit,
-        remoteApply,
-        promised);
+        required, asyncFallback, loss, times, lease, budget, isolationLimit, remoteApply, promised);
   }
 
   public Policy withBudget(Budget terms) {
     return new Policy(
-        required,
-        asyncFallback,
-        lossBoundBytes,
-        times,
-        lease,
-        terms,
-        isolationLimit,
-        remoteApply,
-        otherZone);
+        required, asyncFallback, loss, times, lease, terms, isolationLimit, remoteApply, otherZone);
   }
 
   public Policy withLease(LeaseTerms terms) {
     return new Policy(
         required,
         asyncFallback,
-        lossBoundBytes,
+        loss,
         times,
         Optional.of(terms),
         budget,
@@ -271,8 +264,8 @@ public record Policy(
   }
 
   public Policy {
-    if (required < 0 || lossBoundBytes < 0) {
-      throw new IllegalArgumentException("W = " + required + ", loss bound " + lossBoundBytes);
+    if (required < 0) {
+      throw new IllegalArgumentException("W = " + required);
     }
     if (isolationLimit.filter(limit -> !limit.isPositive()).isPresent()) {
       throw new IllegalArgumentException("an isolation limit of " + isolationLimit);

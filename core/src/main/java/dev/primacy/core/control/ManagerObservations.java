@@ -262,6 +262,7 @@ final class ManagerObservations {
         shortSince,
         unacknowledged,
         last.map(PrimaryWalSample::position),
+        last.map(PrimaryWalSample::inFlightBytes).orElse(0L),
         last.map(s -> s.unseenBytes(leaseEnds, state.policy().times(), now))
             .orElseGet(OptionalLong::empty),
         leaseEnds,

@@ -11,6 +11,8 @@ import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -20,6 +22,7 @@ import java.util.SortedMap;
  * of a failover is counted from there (I6). A primary that was not seen for a while before its end
  * may have written more.
  *
+ * @param recent the samples of about the last second up to this one, oldest first
  * @param agent the agent process that reported it
  * @param clockOffset the manager's clock minus that agent's, as of the report that was the least
  *     time under way. So a report that arrives late is not taken for a recent one
@@ -33,11 +36,15 @@ record PrimaryWalSample(
     NodeId primary,
     Position position,
     WriteRate rate,
+    List<Point> recent,
     long agent,
     long clockOffset,
     MonoTime at,
     boolean timeKnown,
     boolean ended) {
+
+  /** The end of the WAL at one moment. */
+  record Point(MonoTime at, Lsn end) {}
 
   // A paused virtual machine loses time. This part of the time makes up for it.
   private static final int DRIFT = 100;
@@ -54,7 +61,7 @@ record PrimaryWalSample(
     }
     return switch (report.server()) {
       case ObservedServer.Primary p when p.lineage().current().equals(primaryEpoch.timeline()) ->
-          Optional.of(at(p.end(), false, before, primaryEpoch, report, now));
+          Optional.of(at(p.end(), false, before, primaryEpoch, report, times, now));
       // After a clean stop, the end is exact.
       case ObservedServer.Down(_, Optional<Position> end)
           when end.filter(e -> e.timeline().equals(primaryEpoch.timeline())).isPresent() ->
@@ -70,6 +77,7 @@ record PrimaryWalSample(
                   before,
                   primaryEpoch,
                   report,
+                  times,
                   now));
       case ObservedServer.Unresponsive _ -> before;
       // Sessions can outlive a postmaster that was killed, and still commit.
@@ -89,6 +97,7 @@ record PrimaryWalSample(
       Optional<PrimaryWalSample> before,
       PrimaryEpoch primaryEpoch,
       AgentReport report,
+      Times times,
       MonoTime now) {
     long agent = report.incarnation().agent();
     long clockOffset = now.nanos() - report.asked().nanos();
@@ -97,6 +106,13 @@ record PrimaryWalSample(
         ofAgent
             .map(s -> Math.min(s.clockOffset + now.since(s.at).toNanos() / DRIFT, clockOffset))
             .orElse(clockOffset);
+    MonoTime at = new MonoTime(report.asked().nanos() + least);
+    List<Point> recent = new ArrayList<>();
+    ofAgent
+        .filter(s -> s.epoch.equals(primaryEpoch.epoch()))
+        .ifPresent(s -> recent.addAll(s.recent));
+    recent.removeIf(p -> !p.at().isBefore(at) || at.since(p.at()).compareTo(times.current()) > 0);
+    recent.add(new Point(at, end.lsn()));
     return new PrimaryWalSample(
         primaryEpoch.epoch(),
         primaryEpoch.primary(),
@@ -105,9 +121,10 @@ record PrimaryWalSample(
             .filter(s -> s.epoch.equals(primaryEpoch.epoch()))
             .map(s -> s.rate.at(end.lsn(), now))
             .orElseGet(() -> WriteRate.from(end.lsn(), now)),
+        List.copyOf(recent),
         agent,
         least,
-        new MonoTime(report.asked().nanos() + least),
+        at,
         ofAgent.filter(s -> s.timeKnown || s.isFollowedInTime(report, now)).isPresent(),
         ended);
   }
@@ -124,7 +141,12 @@ record PrimaryWalSample(
 
   private PrimaryWalSample asEnded() {
     return new PrimaryWalSample(
-        epoch, primary, position, rate, agent, clockOffset, at, timeKnown, true);
+        epoch, primary, position, rate, recent, agent, clockOffset, at, timeKnown, true);
+  }
+
+  /** Returns how much WAL the primary wrote in about the last second before this sample. */
+  long inFlightBytes() {
+    return Math.max(0, position.lsn().bytesSince(recent.getFirst().end()));
   }
 
   boolean isOf(ClusterState state) {

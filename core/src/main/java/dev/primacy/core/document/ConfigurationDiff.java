@@ -3,6 +3,7 @@ package dev.primacy.core.document;
 import static dev.primacy.core.document.ConfigurationKeys.HBA;
 
 import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.units.Units;
 import java.time.Duration;
@@ -79,6 +80,16 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
         .matches("(?i)on|1|[ty].*");
   }
 
+  private static boolean allowsMore(LossPolicy from, LossPolicy to) {
+    return to.allowsLoss()
+        && (isRaised(from.maxDataLoss(), to.maxDataLoss())
+            || isRaised(from.maxLagLastSeen(), to.maxLagLastSeen().or(to::maxDataLoss)));
+  }
+
+  private static boolean isRaised(Optional<Long> from, Optional<Long> to) {
+    return to.orElse(Long.MAX_VALUE) > from.orElse(Long.MAX_VALUE);
+  }
+
   /** What an operator must confirm, in a cluster of so many standbys. */
   public List<String> warnings(int standbys) {
     Policy from = before.policy();
@@ -87,7 +98,8 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
     if (to.required() < from.required()) {
       warnings.add(
           to.required() == 0
-              ? "this weakens durability: commits wait for no standby, so they can be lost with the primary"
+              ? "this weakens durability: commits wait for no standby, and a failover may lose "
+                  + to.lossInForce().describe()
               : "this weakens durability: fewer standbys hold each commit when it is acknowledged");
     }
     if (from.otherZone() && !to.otherZone()) {
@@ -103,11 +115,15 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
             warnings.add(
                 "this weakens durability: commits stop waiting for missing standbys after "
                     + Units.formatTime(wait)));
-    if (to.lossBoundBytes() > from.lossBoundBytes()) {
+    boolean becomesAsync = to.required() == 0 && from.required() > 0;
+    if (!becomesAsync && allowsMore(from.lossInForce(), to.lossInForce())) {
       warnings.add(
           "this weakens durability: while commits wait for no standby, a failover may lose "
-              + Units.formatSize(to.lossBoundBytes())
-              + " of WAL");
+              + to.lossInForce().describe());
+    }
+    if (to.lease().isPresent() && to.loss().fence().compareTo(from.loss().fence()) < 0) {
+      warnings.add(
+          "this weakens durability: with a weaker fence, a replaced primary is more likely to acknowledge commits that are then lost");
     }
     if (writesFullPages(before) && !writesFullPages(after)) {
       warnings.add(

@@ -5,17 +5,17 @@ import static dev.primacy.core.document.ConfigurationKeys.CLONE_FROM;
 import static dev.primacy.core.document.ConfigurationKeys.CLONE_MAX_RATE;
 import static dev.primacy.core.document.ConfigurationKeys.DELAY;
 import static dev.primacy.core.document.ConfigurationKeys.FALLBACK;
+import static dev.primacy.core.document.ConfigurationKeys.FENCE;
 import static dev.primacy.core.document.ConfigurationKeys.HBA;
 import static dev.primacy.core.document.ConfigurationKeys.HISTORY_COPIED_UP_TO;
 import static dev.primacy.core.document.ConfigurationKeys.IDENT;
 import static dev.primacy.core.document.ConfigurationKeys.INITDB;
 import static dev.primacy.core.document.ConfigurationKeys.ISOLATION_LIMIT;
-import static dev.primacy.core.document.ConfigurationKeys.LEASE_WITHOUT_WATCHDOG;
 import static dev.primacy.core.document.ConfigurationKeys.MAX_ARCHIVE_DELAY;
 import static dev.primacy.core.document.ConfigurationKeys.MAX_DATA_LOSS;
 import static dev.primacy.core.document.ConfigurationKeys.MAX_IN_A_ROW;
+import static dev.primacy.core.document.ConfigurationKeys.MAX_LAG_LAST_SEEN;
 import static dev.primacy.core.document.ConfigurationKeys.MAX_VERIFY_AGE;
-import static dev.primacy.core.document.ConfigurationKeys.ON_MANAGERS_LOST;
 import static dev.primacy.core.document.ConfigurationKeys.OTHER_ZONE;
 import static dev.primacy.core.document.ConfigurationKeys.PARAMETERS;
 import static dev.primacy.core.document.ConfigurationKeys.REMOTE_APPLY;
@@ -28,15 +28,15 @@ import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.BackupSettings;
 import dev.primacy.core.cluster.CloneSettings;
 import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.PostgresConfiguration;
-import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.units.Units;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -67,14 +67,11 @@ public final class ConfigurationDocument {
 
   private void putPolicy(Policy policy) {
     put(DELAY, Units.formatTime(policy.times().silent()));
-    put(MAX_DATA_LOSS, Units.formatSize(policy.lossBoundBytes()));
+    put(MAX_LAG_LAST_SEEN, policy.loss().maxLagLastSeen().map(Units::formatSize).orElse("auto"));
+    put(MAX_DATA_LOSS, policy.loss().maxDataLoss().map(Units::formatSize).orElse("auto"));
     put(MAX_IN_A_ROW, String.valueOf(policy.budget().failovers()));
     put(ISOLATION_LIMIT, policy.isolationLimit().map(Units::formatTime).orElse("never"));
-    put(ON_MANAGERS_LOST, policy.lease().isPresent() ? "stop" : "keep");
-    policy
-        .lease()
-        .filter(l -> !l.needsWatchdog())
-        .ifPresent(_ -> put(LEASE_WITHOUT_WATCHDOG, "accepted"));
+    put(FENCE, policy.loss().fence().name().toLowerCase(Locale.ROOT));
     put(STANDBYS, String.valueOf(policy.required()));
     put(
         FALLBACK,
@@ -121,15 +118,18 @@ public final class ConfigurationDocument {
 
   Policy policy() {
     Duration delay = Units.parseTime(text(DELAY)).orElseThrow();
+    int required = Integer.parseInt(text(STANDBYS));
+    LossPolicy loss =
+        new LossPolicy(
+            Units.parseSize(text(MAX_DATA_LOSS)),
+            Units.parseSize(text(MAX_LAG_LAST_SEEN)),
+            LossPolicy.Fence.valueOf(text(FENCE).toUpperCase(Locale.ROOT)));
     return new Policy(
-        Integer.parseInt(text(STANDBYS)),
+        required,
         fallback(),
-        Units.parseSize(text(MAX_DATA_LOSS)).orElseThrow(),
+        loss,
         Policy.Times.forDelay(delay),
-        text(ON_MANAGERS_LOST).equals("stop")
-            ? Optional.of(
-                LeaseTerms.forDelay(delay).needingWatchdog(get(LEASE_WITHOUT_WATCHDOG).isEmpty()))
-            : Optional.empty(),
+        loss.inForceWith(required).leaseFor(delay),
         new Policy.Budget(Integer.parseInt(text(MAX_IN_A_ROW)), Policy.Budget.DEFAULT.calm()),
         Units.parseTime(text(ISOLATION_LIMIT)),
         Boolean.parseBoolean(text(REMOTE_APPLY)),

@@ -1,9 +1,6 @@
 package dev.primacy.core.document;
 
 import static dev.primacy.core.document.ConfigurationKeys.INITDB;
-import static dev.primacy.core.document.ConfigurationKeys.LEASE_WITHOUT_WATCHDOG;
-import static dev.primacy.core.document.ConfigurationKeys.MAX_DATA_LOSS;
-import static dev.primacy.core.document.ConfigurationKeys.ON_MANAGERS_LOST;
 import static dev.primacy.core.document.ConfigurationKeys.OTHER_ZONE;
 import static dev.primacy.core.document.ConfigurationKeys.STANDBYS;
 
@@ -61,7 +58,6 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
     unsetKeys(document, problems);
     setKeys(document, problems);
     if (problems.isEmpty()) {
-      leaseProblem(document).ifPresent(problems::add);
       zoneProblem(document).ifPresent(problems::add);
       sizeProblem(document).ifPresent(problems::add);
     }
@@ -174,23 +170,6 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
     String shown = ConfigurationDiff.withoutSecret(key, line);
     return rule.mistake()
         .map(m -> "'%s' %s; %s".formatted(shown, m.what().replaceFirst("=.*'", "=...'"), m.fix()));
-  }
-
-  private Optional<String> leaseProblem(ConfigurationDocument document) {
-    if (document.policy().lease().isEmpty()) {
-      return written(LEASE_WITHOUT_WATCHDOG)
-          .filter(_ -> !replacesAll)
-          .map(alone -> alone.problem("set it together with " + ON_MANAGERS_LOST + "=stop"));
-    }
-    return document.policy().lossBoundBytes() > 0
-        ? Optional.empty()
-        : Optional.of(
-            problem(
-                ON_MANAGERS_LOST,
-                "'stop' needs "
-                    + MAX_DATA_LOSS
-                    + " above 0: the primary may have written WAL that no manager has seen,"
-                    + " so with 0 no standby could ever take over"));
   }
 
   private Optional<String> zoneProblem(ConfigurationDocument document) {

@@ -14,11 +14,11 @@ import java.util.stream.Stream;
 public final class ConfigurationKeys {
 
   public static final String DELAY = "failover.delay";
+  public static final String MAX_LAG_LAST_SEEN = "failover.max_lag_last_seen";
   public static final String MAX_DATA_LOSS = "failover.max_data_loss";
   public static final String MAX_IN_A_ROW = "failover.max_in_a_row";
   public static final String ISOLATION_LIMIT = "failover.isolation_limit";
-  public static final String ON_MANAGERS_LOST = "failover.on_managers_lost";
-  public static final String LEASE_WITHOUT_WATCHDOG = "failover.lease_without_watchdog";
+  public static final String FENCE = "failover.fence";
   public static final String STANDBYS = "synchronous.standbys";
   public static final String FALLBACK = "synchronous.fallback";
   public static final String REMOTE_APPLY = "synchronous.remote_apply";
@@ -53,8 +53,8 @@ public final class ConfigurationKeys {
           Map.entry("ttl", DELAY),
           Map.entry("loop_wait", DELAY),
           Map.entry("retry_timeout", DELAY),
-          Map.entry("maximum_lag_on_failover", MAX_DATA_LOSS),
-          Map.entry("failsafe_mode", ON_MANAGERS_LOST),
+          Map.entry("maximum_lag_on_failover", MAX_LAG_LAST_SEEN),
+          Map.entry("watchdog", FENCE),
           Map.entry("synchronous_mode", STANDBYS),
           Map.entry("synchronous_node_count", STANDBYS),
           Map.entry("synchronous_mode_strict", FALLBACK),
@@ -68,13 +68,13 @@ public final class ConfigurationKeys {
   private static SequencedMap<String, ValueType> types() {
     SequencedMap<String, ValueType> types = new LinkedHashMap<>();
     types.put(DELAY, ValueType.time(Policy.Times.SHORTEST_DELAY, Duration.ofHours(1)));
-    types.put(MAX_DATA_LOSS, ValueType.SIZE);
+    types.put(MAX_LAG_LAST_SEEN, ValueType.words("auto").or(ValueType.SIZE));
+    types.put(MAX_DATA_LOSS, ValueType.words("auto").or(ValueType.SIZE));
     types.put(MAX_IN_A_ROW, ValueType.number(1, 1_000_000));
     types.put(
         ISOLATION_LIMIT,
         ValueType.words("never").or(ValueType.time(Policy.SHORTEST_ISOLATION_LIMIT, DAY)));
-    types.put(ON_MANAGERS_LOST, ValueType.words("keep", "stop"));
-    types.put(LEASE_WITHOUT_WATCHDOG, ValueType.words("accepted"));
+    types.put(FENCE, ValueType.words("lease", "watchdog", "command"));
     types.put(STANDBYS, ValueType.number(0, 100));
     types.put(
         FALLBACK, ValueType.words("auto", "never").or(ValueType.time(Duration.ofSeconds(1), DAY)));

@@ -4,6 +4,7 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.wal.Position;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Evidence that the failover candidates hold every commit that an earlier primary may have
@@ -58,9 +59,10 @@ public sealed interface Completeness {
    *
    * @param distanceBytes how far the candidate is behind the last position that was sampled
    * @param unseenBytes how much the primary may have written after that sample, at its highest
-   *     recent rate, until its lease ended; 0 if its end was observed
+   *     recent rate, until its lease ended; 0 if its end was observed, and empty if unknown
    */
-  record FloorHeld(Epoch epoch, long rule, NodeId candidate, long distanceBytes, long unseenBytes)
+  record FloorHeld(
+      Epoch epoch, long rule, NodeId candidate, long distanceBytes, OptionalLong unseenBytes)
       implements Completeness {}
 
   /**

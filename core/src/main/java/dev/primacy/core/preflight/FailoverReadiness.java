@@ -46,6 +46,10 @@ public record FailoverReadiness(
     PAUSED,
     /** The running standbys lack the evidence for a promotion, or none may be promoted. */
     NO_CANDIDATE,
+    /** Commits wait for no standby, and nothing would fence the primary on a silent host. */
+    NO_FENCE,
+    /** Commits wait for no standby, and a failover could lose more than the policy allows. */
+    LOSS_ABOVE_LIMIT,
     /** Only a standby that must not be promoted holds all WAL. */
     EXCLUDED_NODE_AHEAD,
     /** A standby would be promoted, but too few would be left to acknowledge its commits. */
@@ -110,6 +114,10 @@ public record FailoverReadiness(
             .toList();
     if (view.state().isPaused()) {
       return blocked(Blocker.PAUSED, obstacles);
+    }
+    Optional<Blocker> whileAsync = asyncBlocker(view, primaryEpoch, standbys);
+    if (whileAsync.isPresent()) {
+      return blocked(whileAsync.get(), obstacles);
     }
     return suffice(view, standbys)
         ? choose(view, levelled(view, standbys), ahead, obstacles)
@@ -180,10 +188,25 @@ public record FailoverReadiness(
         .filter(Walsender::streaming);
   }
 
+  private static Optional<Blocker> asyncBlocker(
+      ClusterView view, PrimaryEpoch primaryEpoch, List<FailoverCandidate> standbys) {
+    if (!primaryEpoch.mayBeAsync() || !mayOneBePromoted(view, standbys)) {
+      return Optional.empty();
+    }
+    // The primary's agent is lost with its host, so it cannot confirm that the server is down.
+    if (!primaryEpoch.isBoundByLease() && !view.hostFences().hasCommand(primaryEpoch.primary())) {
+      return Optional.of(Blocker.NO_FENCE);
+    }
+    return new CandidateProof(view, standbys)
+            .gaps().stream().anyMatch(gap -> gap.rule().floor().isPresent())
+        ? Optional.of(Blocker.LOSS_ABOVE_LIMIT)
+        : Optional.empty();
+  }
+
   private static boolean suffice(ClusterView view, List<FailoverCandidate> standbys) {
     CandidateProof proof = new CandidateProof(view, standbys);
-    // No number of standbys fences a primary that acknowledges commits alone. What does, its own
-    // agent or the end of its lease, comes with its failure.
+    // No number of standbys fences a primary that acknowledges commits alone. What does, a fence
+    // command or the end of its lease, comes with its failure.
     boolean fences =
         view.state().primaryEpoch().filter(PrimaryEpoch::mayBeAsync).isPresent()
             || proof.fences(Optional.empty()).isPresent();

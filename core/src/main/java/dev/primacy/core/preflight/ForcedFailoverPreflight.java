@@ -8,6 +8,7 @@ import dev.primacy.core.candidate.UnfollowedPrimary;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
@@ -103,6 +104,15 @@ public record ForcedFailoverPreflight(
         node.map(FailoverCandidate::end),
         shortfall.flatMap(MissingWal::seen),
         view.observations(last.primary()).report().map(h -> view.now().millisSince(h.at())));
+  }
+
+  /** Returns the loss that the policy allows, so that the operator need not accept it. */
+  public Optional<Completeness> allowedLoss(ClusterView view) {
+    return new CandidateProof(view, candidates(view, to))
+        .completeness().stream()
+            .flatMap(List::stream)
+            .filter(Completeness.FloorHeld.class::isInstance)
+            .findFirst();
   }
 
   public boolean isPossible() {

@@ -89,9 +89,14 @@ public final class PolicyChangePreflight {
   public static List<String> notes(ClusterView view, Policy next) {
     Policy now = view.state().policy();
     List<String> notes = new ArrayList<>();
-    if (next.required() == 0 && now.required() > 0 && next.lease().isEmpty()) {
+    if (next.required() == 0
+        && next.lease().isEmpty()
+        && (now.required() > 0 || now.lease().isPresent())) {
       notes.add(
-          "if the primary's host falls silent, the cluster waits for an operator, unless failover.on_managers_lost is stop");
+          "if the primary's host falls silent, a failover needs "
+              + (next.lossInForce().allowsLoss()
+                  ? "a fence command (manager.fences)"
+                  : "an operator, because failover.max_data_loss is 0"));
     }
     if (needsEveryNode(view, next) && !needsEveryNode(view, now)) {
       notes.add(

@@ -41,6 +41,7 @@ import java.util.TreeMap;
  * @param unacknowledged WAL that the primary has flushed and too few standbys have acknowledged
  * @param lastSampled the WAL end of the newest chosen primary when it was last seen running; empty
  *     if it ended too long after that
+ * @param inFlightBytes how much of that WAL was at most about a second old then
  * @param unseenBytes the most bytes of WAL that it may have written since; empty if unknown
  * @param leaseEnds when the lease of each earlier primary has certainly expired, by this manager's
  *     clock; empty if this manager is not the leader
@@ -61,6 +62,7 @@ public record ClusterView(
     Optional<MonoTime> shortSince,
     Optional<UnacknowledgedWal> unacknowledged,
     Optional<Position> lastSampled,
+    long inFlightBytes,
     OptionalLong unseenBytes,
     SortedMap<NodeId, MonoTime> leaseEnds,
     HostFences hostFences,

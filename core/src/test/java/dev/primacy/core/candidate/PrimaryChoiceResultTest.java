@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
+import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.durability.LeaseTerms;
@@ -140,7 +141,7 @@ final class PrimaryChoiceResultTest {
                     new Policy(
                         1,
                         new AsyncFallbackPolicy.Never(),
-                        0,
+                        LossPolicy.AUTO,
                         Policy.QUORUM.times(),
                         Policy.QUORUM.lease(),
                         Policy.QUORUM.budget(),
@@ -495,7 +496,7 @@ final class PrimaryChoiceResultTest {
         new Policy(
             2,
             degrade,
-            0,
+            LossPolicy.AUTO,
             Policy.QUORUM.times(),
             Policy.QUORUM.lease(),
             Policy.QUORUM.budget(),

@@ -69,7 +69,7 @@ final class FenceAttemptsTest {
         .singleElement()
         .isInstanceOfSatisfying(
             Completeness.FloorHeld.class,
-            held -> assertThat(held.unseenBytes()).as("12 s").isEqualTo(12_000));
+            held -> assertThat(held.unseenBytes()).as("12 s").hasValue(12_000));
   }
 
   @Test

@@ -156,6 +156,16 @@ final class SamplesTest {
     assertThat(controller.view(now).lastSampled()).isEmpty();
   }
 
+  @Test
+  void onlyTheWalOfTheLastSecondIsInFlight() {
+    for (int step = 1; step <= 5; step++) {
+      now = new MonoTime(now.nanos() + 500_000_000L);
+      cluster.sees("a", aPrimary().at("1:" + step * 100).build());
+      reportMadeEarlier((5 - step) * 500_000_000L);
+    }
+    assertThat(controller.view(now).inFlightBytes()).isEqualTo(200);
+  }
+
   private void crash() {
     cluster.sees("a", new ObservedServer.Down(false));
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
+import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ReplicatedCommand.ActivateRule;
@@ -390,7 +391,7 @@ final class DurabilityRuleUpdaterTest {
     return new Policy(
         required,
         degrade,
-        0,
+        LossPolicy.AUTO,
         Policy.QUORUM.times(),
         Policy.QUORUM.lease(),
         Policy.QUORUM.budget(),

@@ -3,6 +3,8 @@ package dev.primacy.core.document;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.cluster.LossPolicy;
+import dev.primacy.core.durability.LeaseTerms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,8 +20,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ConfigurationEditTest {
 
   private static final ClusterConfiguration DEFAULT = ClusterConfiguration.DEFAULT;
-  private static final String LEASE =
-      "failover.on_managers_lost=stop; failover.lease_without_watchdog=accepted";
 
   @ParameterizedTest
   @CsvSource(
@@ -56,7 +56,7 @@ final class ConfigurationEditTest {
           ident=map root                     | is too short
           initdb.auth=trust                  | there is no such key
           initdb.locale=de_DE.UTF-8          | the database exists already; keep C.UTF-8
-          failover.on_managers_lost=stop     | needs failover.max_data_loss above 0
+          maximum_lag_on_failover=1MB        | did you mean failover.max_lag_last_seen?
           """)
   void aMistakeGetsOneMessage(String assignments, String message) {
     assertThat(problems(assignments)).singleElement().asString().contains(message);
@@ -80,11 +80,33 @@ final class ConfigurationEditTest {
   }
 
   @Test
-  void aLeaseNeedsALossLimitAndEndsWithOneKey() {
-    assertThat(problems(LEASE)).singleElement().asString().contains("max_data_loss above 0");
-    ClusterConfiguration leased = after(DEFAULT, LEASE + "; failover.max_data_loss=1MB");
-    assertThat(leased.policy().lease()).isPresent();
-    assertThat(after(leased, "failover.on_managers_lost=keep").policy().lease()).isEmpty();
+  void oneKeyMakesAnAsynchronousClusterThatFailsOverAndTakesThatBack() {
+    ClusterConfiguration async = after(DEFAULT, "synchronous.standbys=0");
+    assertThat(async.policy().lease().filter(LeaseTerms::isFence)).isPresent();
+    assertThat(async.policy().lossInForce()).isEqualTo(LossPolicy.ofLagLastSeen(1 << 20));
+    assertThat(after(async, "synchronous.standbys=1").policy()).isEqualTo(DEFAULT.policy());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "synchronous.fallback=auto",
+        "synchronous.fallback=5s",
+        "synchronous.standbys=0; failover.max_data_loss=0"
+      })
+  void aClusterThatMayLoseNothingHasNoLease(String keys) {
+    var policy = after(DEFAULT, keys).policy();
+    assertThat(policy.lease()).isEmpty();
+    assertThat(policy.lossInForce()).isEqualTo(LossPolicy.ofDataLoss(0));
+  }
+
+  @Test
+  void aStricterFenceIsKeptUntilItIsNeeded() {
+    var async = after(after(DEFAULT, "failover.fence=watchdog"), "synchronous.standbys=0");
+    assertThat(async.policy().lease().filter(LeaseTerms::needsWatchdog)).isPresent();
+    assertThat(after(async, "failover.fence=command").policy().lease()).isEmpty();
+    assertThat(new ConfigurationDiff(async, after(async, "failover.fence=lease")).warnings(2))
+        .hasSize(1);
   }
 
   @Test
@@ -127,6 +149,7 @@ final class ConfigurationEditTest {
         "synchronous.standbys=0",
         "synchronous.fallback=30s",
         "parameters.full_page_writes=OFF",
+        "failover.max_lag_last_seen=1MB",
         "failover.max_data_loss=1MB"
       })
   void onlyTheWayToLessDurabilityHasAWarning(String weaker) {

@@ -24,7 +24,7 @@ public final class Policies {
     return new Policy(
         required,
         usual.asyncFallback(),
-        usual.lossBoundBytes(),
+        usual.loss(),
         times,
         usual.lease(),
         usual.budget(),

@@ -42,6 +42,7 @@ public final class ViewBuilder {
   private Optional<MonoTime> shortSince = Optional.empty();
   private Optional<UnacknowledgedWal> unacknowledged = Optional.empty();
   private Optional<Position> lastSampled = Optional.empty();
+  private long inFlightBytes;
   private OptionalLong unseenBytes = OptionalLong.of(0);
   private final SortedMap<NodeId, MonoTime> leaseEnds = new TreeMap<>();
   private final SortedMap<SyncStandbyGrant, Position> acknowledged = new TreeMap<>();
@@ -164,6 +165,7 @@ public final class ViewBuilder {
         shortSince,
         unacknowledged,
         lastSampled,
+        inFlightBytes,
         unseenBytes,
         leaseEnds,
         HostFences.NONE,
@@ -176,6 +178,11 @@ public final class ViewBuilder {
 
   public ViewBuilder poolers(PoolerPause pause) {
     poolers = pause;
+    return this;
+  }
+
+  public ViewBuilder inFlight(long bytes) {
+    inFlightBytes = bytes;
     return this;
   }
 }

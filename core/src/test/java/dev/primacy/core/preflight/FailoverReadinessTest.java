@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.candidate.CandidateRanking;
 import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.cluster.LossPolicy;
+import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.evidence.RankedCandidate;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
@@ -130,5 +133,26 @@ final class FailoverReadinessTest {
                 .ranking())
         .extracting(RankedCandidate::standing)
         .containsExactly(RankedCandidate.Standing.CHOSEN, RankedCandidate.Standing.MORE_TO_REPLAY);
+  }
+
+  @Test
+  void anAsynchronousClusterNeedsAFenceAndALimitThatItsLoadAllows() {
+    Policy lag = Policy.ASYNC.withLoss(LossPolicy.ofLagLastSeen(50));
+    Policy leased = lag.withLease(LeaseTerms.DEFAULT);
+    assertThat(underLoad(leased).blocker()).isEmpty();
+    assertThat(underLoad(lag).blocker()).contains(Blocker.NO_FENCE);
+    assertThat(underLoad(lag.withLease(LeaseTerms.DEFAULT.needingWatchdog(true))).blocker())
+        .contains(Blocker.NO_FENCE);
+    assertThat(underLoad(leased.withLossBound(50)).blocker()).contains(Blocker.LOSS_ABOVE_LIMIT);
+  }
+
+  private static FailoverReadiness underLoad(Policy policy) {
+    return FailoverReadiness.of(
+            aCluster(policy)
+                .withPrimary("a")
+                .withNode("b", StandbyBuilder.aStandby().build())
+                .given(v -> v.sampled("1:100").unseen(1000))
+                .view())
+        .orElseThrow();
   }
 }

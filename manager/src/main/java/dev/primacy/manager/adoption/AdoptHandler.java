@@ -105,6 +105,7 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
   private static AdoptResponse.Builder answer(AdoptionPreflight found) {
     ClusterState state = found.view().state();
     return AdoptResponse.newBuilder()
+        .setRisk(AdoptionProgress.risk(state.policy()))
         .setCluster(state.id().name())
         .setRevision(state.revision())
         .setPrimary(found.primary().map(NodeId::name).orElse(""));

@@ -146,6 +146,19 @@ public record AdoptionProgress(ClusterView view) {
         .orElse("");
   }
 
+  /** Says what the policy puts at risk; empty if a failover loses nothing. */
+  static String risk(Policy policy) {
+    String loss = "an automatic failover may lose " + policy.lossInForce().describe();
+    if (policy.required() > 0) {
+      return policy.lossInForce().allowsLoss()
+          ? "after a fallback to asynchronous commits, " + loss
+          : "";
+    }
+    return policy.lossInForce().allowsLoss()
+        ? "commits wait for no standby, so " + loss
+        : "commits wait for no standby, so the last ones can be lost with the primary's host, and the failover then waits for you (failover.max_data_loss)";
+  }
+
   private String guarantees(DurabilityRule rule) {
     Policy policy = view.state().policy();
     int standbys = view.state().nodes().size() - 1;
@@ -154,8 +167,7 @@ public record AdoptionProgress(ClusterView view) {
     }
     if (rule.isAsync()) {
       return policy.required() == 0
-          ? "commits wait for no standby, so the last ones can be lost with the primary. A failover waits for you unless it provably loses at most %s of WAL (failover.max_data_loss)"
-              .formatted(Amounts.bytes(policy.lossBoundBytes()))
+          ? risk(policy)
           : "Primacy starts the primary again after a crash. Commits wait for no standby until one has caught up; only then is a failover without loss guaranteed";
     }
     return "a failover loses no acknowledged commit, also none from before the adoption. Commits wait for %d of (%s)%s"

@@ -74,13 +74,15 @@ public final class FenceFindings {
             && !view.hostFences().hasCommand(node)) {
           add(
               FENCE_FINDING_LEVEL_PROBLEM,
-              "%s has no usable watchdog, so a failover needs an operator if its host falls silent while commits wait for no standby; set agent.watchdog in its file, or failover.lease_without_watchdog=accepted"
+              "%s has no usable watchdog, so a failover needs an operator if its host falls silent while commits wait for no standby; set agent.watchdog in its file, or failover.fence=lease"
                   .formatted(node));
         }
       } else if (lease.isEmpty()) {
         add(
-            FENCE_FINDING_LEVEL_WARNING,
-            "the watchdog %s of %s is never armed, because failover.on_managers_lost is not stop"
+            view.state().policy().required() > 0
+                ? FENCE_FINDING_LEVEL_OK
+                : FENCE_FINDING_LEVEL_WARNING,
+            "the watchdog %s of %s is never armed, because this cluster uses no lease (docs/guides/fencing.md)"
                 .formatted(device, node));
       } else {
         add(FENCE_FINDING_LEVEL_OK, "the watchdog %s of %s %s".formatted(device, node, use(node)));
@@ -128,7 +130,7 @@ public final class FenceFindings {
 
   /** Says why no host would be switched off, if the limit on the loss is the reason. */
   private void addEstimate() {
-    long limit = view.state().policy().lossBoundBytes();
+    long limit = view.state().policy().lossInForce().maxDataLoss().orElse(Long.MAX_VALUE);
     long unseen = view.hostFences().unseenBytes().orElse(0);
     if (unseen > limit) {
       PrimaryEpoch last = view.state().primaryEpochs().getLast();

@@ -16,6 +16,7 @@ import dev.primacy.core.preflight.ForcedFailoverPreflight;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.OperationMapper;
 import dev.primacy.wire.ValueMapper;
 import java.util.Optional;
 
@@ -112,13 +113,14 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
     FailoverResponse.Builder builder =
         FailoverResponse.newBuilder()
             .setOperation(operation)
-            .setLossBoundBytes(view.state().policy().lossBoundBytes())
+            .setLossLimit(view.state().policy().lossInForce().describe())
             .setUnseenBytes(view.unseenBytes().orElse(view.hostFences().unseenBytes().orElse(0)))
             .setFrom(plan.from().name())
             .setTo(plan.to().name())
             .addAllFindings(plan.findings().stream().map(ForcedFailoverHandler::finding).toList())
             .setFencing(ApiEnums.FENCING.write(plan.fencing()))
             .addAllGaps(plan.gaps().stream().map(ForcedFailoverHandler::gap).toList());
+    plan.allowedLoss(view).map(OperationMapper::write).ifPresent(builder::setAllowedLoss);
     plan.lacks().ifPresent(builder::setLacksBytes);
     plan.held().map(ValueMapper::write).ifPresent(builder::setHeld);
     plan.seen().map(ValueMapper::write).ifPresent(builder::setSeen);

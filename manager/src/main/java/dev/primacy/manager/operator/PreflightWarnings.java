@@ -20,7 +20,6 @@ import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.core.cluster.PromotionPriority;
-import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
@@ -242,16 +241,6 @@ final class PreflightWarnings {
                 + " has promotion: must_not, so a failover waits if it alone has received the last WAL;"
                 + " prefer_not avoids that");
       }
-    }
-    if (primaryEpoch.mayBeAsync()
-        && !primaryEpoch.isBoundByLease()
-        && !view.hostFences().hasCommand(primaryEpoch.primary())
-        // FenceFindings says if a lease lacks its watchdog.
-        && view.state().policy().lease().filter(LeaseTerms::needsWatchdog).isEmpty()) {
-      add(
-          PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
-          "commits wait for no standby and there is no lease, so a failover needs an operator if"
-              + " the primary's whole host is lost");
     }
   }
 

@@ -152,6 +152,7 @@ final class LeadershipMoverTest {
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
+            0,
             OptionalLong.empty(),
             new TreeMap<>(),
             HostFences.NONE,

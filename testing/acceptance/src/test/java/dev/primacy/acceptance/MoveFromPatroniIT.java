@@ -21,7 +21,6 @@ import java.util.EnumMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -29,12 +28,11 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Runs the commands of docs/guides/move-from-patroni.md on a real cluster of Patroni, with clients
- * behind HAProxy.
+ * behind HAProxy. Commits are asynchronous, and the limit on the lag is 1 MB, as by default.
  */
 class MoveFromPatroniIT extends OnFreshHosts {
 
   private static final String PATRONICTL = "ssh pg1 patronictl -c /etc/patroni/15-main.yml ";
-  private static final Pattern SYNC_STANDBY = Pattern.compile("(pg\\d) .*Sync Standby");
 
   /** The guide's blocks of commands, in its order. */
   private enum Step {
@@ -62,7 +60,8 @@ class MoveFromPatroniIT extends OnFreshHosts {
                 .contains(
                     "Patroni runs for this data directory", "systemctl disable patroni@15-main"));
     run(Step.STOP_PATRONI);
-    runWithPassingChecks(Step.ADOPT, primary);
+    assertThat(runWithPassingChecks(Step.ADOPT, primary))
+        .contains("Risk: commits wait for no standby", "a lag of 1MB", "a failover would work now");
     assertPgbenchHadNoError();
     assertThat(postmasters()).isEqualTo(postmasters);
     await("Patroni's slots are dropped")
@@ -81,21 +80,19 @@ class MoveFromPatroniIT extends OnFreshHosts {
         .atMost(TIMEOUT)
         .untilAsserted(() ->
             assertThat(sql(next, "select usename, sync_state from pg_stat_replication order by 2"))
-                .isEqualTo("replicator|async\nreplicator|sync\n"));
+                .isEqualTo("replicator|async\nreplicator|async\n"));
     assertThat(postmasters()).isEqualTo(postmasters);
   }
 
   /** Returns the primary. It is not pg1, where etcd and HAProxy run. */
   private static String patroniAfterASwitchover() throws IOException, InterruptedException {
     shell(Files.readString(Path.of("src/test/resources/patroni-cluster")));
-    String primary =
-        await()
-            .atMost(TIMEOUT)
-            .until(
-                () -> SYNC_STANDBY.matcher(shell(PATRONICTL + "list")).results().findFirst(),
-                Optional::isPresent)
-            .orElseThrow()
-            .group(1);
+    String primary = "pg2";
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(() ->
+            assertThat(shell(PATRONICTL + "list"))
+                .containsPattern("pg2 .*Replica.*(running|streaming).* 0 "));
     shell(PATRONICTL + "switchover --force --leader pg1 --candidate " + primary);
     // HAProxy ends sessions until it has noticed all new roles.
     await()
@@ -142,38 +139,51 @@ class MoveFromPatroniIT extends OnFreshHosts {
     ConnectionString haproxy =
         new ConnectionString(
             List.of(new Address(DebianHosts.address("pg1"), 5000)), "app", "app", "secret");
+    // About 500 kB of WAL each second. That is far more than 1 MB until the lease has expired.
+    shell(
+        """
+        ssh pg1 sh -e <<'END'
+        echo "select pg_logical_emit_message(true, 'load', repeat('x', 50000))" >wal.sql
+        PGPASSWORD=secret pgbench -n -T 3600 -h 127.0.0.1 -p 5000 -U app -c 2 -R 20 -b tpcb-like -f wal.sql app >load.log 2>&1 &
+        END
+        """);
     try (AcknowledgedWriter writer = startPatientWriter(haproxy)) {
+      assertThat(awaitSteady()).as("check under load").isEqualTo(primary);
       int gaps = writer.gaps().size();
       hosts.orElseThrow().kill(primary);
       assertThat(writer.awaitGap(gaps, TIMEOUT)).isPresent();
       assertThat(writer.awaitMore(10, TIMEOUT)).as("rows on the next primary").isTrue();
+      String explained = shell("primacy explain orders");
+      System.out.println(explained);
+      assertThat(explained)
+          .contains("its lease has expired", "known loss: ")
+          .containsPattern("possible loss: about [0-9.]+ MB");
       hosts.orElseThrow().start(primary);
       String next = awaitSteady();
       assertThat(next).isNotEqualTo(primary);
-      assertNothingLost(writer);
+      assertThat(writer.compare().lost()).as("only the last seconds").hasSizeLessThan(100);
       return next;
     }
   }
 
-  private static void run(Step... steps) throws IOException, InterruptedException {
+  private static String run(Step... steps) throws IOException, InterruptedException {
     Iterator<String> blocks =
         commands(Path.of("../../docs/guides/move-from-patroni.md")).iterator();
     Map<Step, String> guide = new EnumMap<>(Step.class);
     Stream.of(Step.values()).forEach(step -> guide.put(step, blocks.next()));
     assertThat(blocks).isExhausted();
+    StringBuilder said = new StringBuilder();
     for (Step step : steps) {
-      System.out.println(shell(guide.get(Step.NAMES) + guide.get(step)));
+      said.append(shell(guide.get(Step.NAMES) + guide.get(step)));
     }
+    System.out.println(said);
+    return said.toString();
   }
 
   /** HAProxy forgives two failed checks, so this asks the agents itself, and more often. */
-  private static void runWithPassingChecks(Step step, String primary) throws Exception {
+  private static String runWithPassingChecks(Step step, String primary) throws Exception {
     await().atMost(TIMEOUT).ignoreExceptions().until(() -> failingChecks(primary).isEmpty());
-    FutureTask<Step> running =
-        new FutureTask<>(() -> {
-          run(step);
-          return step;
-        });
+    FutureTask<String> running = new FutureTask<>(() -> run(step));
     Thread.ofPlatform().start(running);
     List<String> failed = new ArrayList<>();
     await()
@@ -184,7 +194,9 @@ class MoveFromPatroniIT extends OnFreshHosts {
           failed.addAll(failingChecks(primary));
           return running.isDone();
         });
-    assertThat(failed).as("failed health checks during %s", running.get()).isEmpty();
+    String said = running.get();
+    assertThat(failed).as("failed health checks during %s", step).isEmpty();
+    return said;
   }
 
   private static List<String> failingChecks(String primary) throws IOException {

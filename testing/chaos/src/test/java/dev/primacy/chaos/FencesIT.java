@@ -71,9 +71,7 @@ class FencesIT {
   void theWatchdogSparesARestartAndAPauseAndFiresBeforeASuccessorIsChosen() {
     StandInWatchdog watchdog = HARDWARE.watchdog.orElseThrow();
     // A lease that outlasts the start of an agent, even on a busy machine.
-    succeed(
-        "config", "set", name(), "failover.on_managers_lost=stop", "failover.delay=30s", "--yes");
-    succeed("config", "unset", name(), "failover.lease_without_watchdog", "--yes");
+    succeed("config", "set", name(), "failover.fence=watchdog", "failover.delay=30s", "--yes");
     makePrimary(GUARDED);
     awaitOutput("explain", "of n1 backs its lease");
     assertThat(output("check")).contains("of n1 backs its lease", "n2 has no usable watchdog");
@@ -120,7 +118,7 @@ class FencesIT {
   @Test
   void aStandbyIsPromotedOnlyWhenTheFenceCommandHasStoppedTheContainer() throws IOException {
     ContainerHost container = HARDWARE.container.orElseThrow();
-    succeed("config", "set", name(), "failover.on_managers_lost=keep", "--yes");
+    succeed("config", "set", name(), "failover.fence=command", "--yes");
     makePrimary(GUARDED);
     container.take(cluster, CONTAINED);
     await()

@@ -35,7 +35,7 @@ class PolicyChangeIT {
   @AfterEach
   void noRowIsLost() throws SQLException {
     set(
-        "failover.delay=1200ms failover.on_managers_lost=keep failover.max_data_loss=0 synchronous.standbys=1 synchronous.remote_apply=false");
+        "failover.delay=1200ms failover.fence=lease synchronous.standbys=1 synchronous.remote_apply=false");
     CLUSTER.requireAllRows(writer);
   }
 
@@ -70,12 +70,10 @@ class PolicyChangeIT {
     assertThat(run("synchronous.standbys=3").sentence()).contains("more standbys than the 2");
 
     setAndAwait("failover.delay=20s synchronous.standbys=2", 2);
-    setAndAwait("synchronous.standbys=0", 0);
-    setAndAwait(
-        "failover.on_managers_lost=stop failover.lease_without_watchdog=accepted failover.max_data_loss=16MB",
-        0);
+    setAndAwait("synchronous.standbys=0 failover.fence=command", 0);
+    setAndAwait("failover.fence=lease", 0);
     setAndAwait("failover.delay=10s", 0);
-    setAndAwait("failover.on_managers_lost=keep", 0);
+    setAndAwait("failover.fence=command", 0);
     setAndAwait("synchronous.standbys=2", 2);
 
     assertThat(status().getBegunEpoch()).isEqualTo(epoch);

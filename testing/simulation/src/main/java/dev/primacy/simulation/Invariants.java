@@ -527,11 +527,12 @@ public final class Invariants {
                   .filter(u -> !held.get(Math.toIntExact(u.number())))
                   .count()
               * SimulatedWalRecord.BYTES;
-      if (lost > after.policy().lossBoundBytes()) {
+      if (lost > after.policy().lossInForce().maxDataLoss().orElseThrow()) {
         throw new InvariantViolation(
             getClass(),
             "%d bytes, seen and acknowledged on timeline %s, are lost; allowed are %d"
-                .formatted(lost, timeline, after.policy().lossBoundBytes()));
+                .formatted(
+                    lost, timeline, after.policy().lossInForce().maxDataLoss().orElseThrow()));
       }
     }
   }

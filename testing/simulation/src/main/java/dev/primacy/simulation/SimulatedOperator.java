@@ -3,6 +3,7 @@ package dev.primacy.simulation;
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
+import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
@@ -136,7 +137,7 @@ final class SimulatedOperator {
                     new AsyncFallbackPolicy.Never(),
                     new AsyncFallbackPolicy.BySize(),
                     new AsyncFallbackPolicy.After(Duration.ofMillis(random.between(20, 800))))),
-            random.oneOf(List.of(0L, 2000L, 1_000_000L)),
+            LossPolicy.ofDataLoss(random.oneOf(List.of(0L, 2000L, 1_000_000L))),
             times.tolerating(times.silent().multipliedBy(random.between(1, 4))),
             random.chance(0.5) ? someLease() : world.raft().state().policy().lease(),
             first.budget(),
@@ -151,7 +152,7 @@ final class SimulatedOperator {
         new Policy(
             now.required(),
             now.asyncFallback(),
-            now.lossBoundBytes(),
+            now.loss(),
             now.times(),
             someLease(),
             now.budget(),

@@ -1,6 +1,7 @@
 package dev.primacy.simulation.scenario;
 
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
+import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.durability.LeaseTerms;
@@ -374,7 +375,7 @@ public final class ScenarioDraft {
         new Policy(
             Math.min(nodes - 1, required),
             degrade,
-            lossBound,
+            LossPolicy.ofDataLoss(lossBound),
             times,
             lease,
             budget,

@@ -1,0 +1,99 @@
+package dev.primacy.core.candidate;
+
+import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.cluster.LossPolicy;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.durability.LeaseTerms;
+import dev.primacy.core.evidence.Completeness.FloorHeld;
+import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.PrimaryBuilder;
+import dev.primacy.core.given.StandbyBuilder;
+import dev.primacy.core.given.Texts;
+import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.preflight.ForcedFailoverPreflight;
+import dev.primacy.core.view.ClusterView;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Tests failovers of an asynchronous cluster whose standbys may lag by 50 bytes. */
+final class LagLastSeenTest {
+
+  private static final Policy POLICY =
+      Policy.ASYNC.withLease(LeaseTerms.DEFAULT).withLoss(LossPolicy.ofLagLastSeen(50));
+
+  private final ClusterBuilder cluster =
+      aCluster(POLICY)
+          .withPrimary("a")
+          .withNode("b", StandbyBuilder.aStandby().build())
+          .withNode("c", StandbyBuilder.aStandby().build());
+
+  @Test
+  void whatThePrimaryMayHaveWrittenUnseenIsReportedButNotLimited() {
+    loseHost("a")
+        .candidate("b", "1:100")
+        .candidate("c", "1:140")
+        .given(v -> v.sampled("1:150").unseen(5_000_000));
+    assertThat(loss().orElseThrow().distanceBytes()).as("of the best candidate").isEqualTo(10);
+    assertThat(loss().orElseThrow().unseenBytes()).hasValue(5_000_000);
+    ClusterView view = cluster.view();
+    assertThat(ForcedFailoverPreflight.of(view, Texts.node("c")).allowedLoss(view))
+        .isEqualTo(loss());
+  }
+
+  @Test
+  void theStrictLimitStillAppliesIfBothAreSet() {
+    cluster.policy(
+        POLICY.withLoss(
+            new LossPolicy(Optional.of(99L), Optional.of(50L), LossPolicy.Fence.LEASE)));
+    loseHost("a").candidate("b", "1:100").given(v -> v.sampled("1:100").unseen(100));
+    assertThat(loss()).isEmpty();
+  }
+
+  @Test
+  void walThatWasStillOnItsWayIsNoLag() {
+    loseHost("a").candidate("b", "1:100").given(v -> v.sampled("1:1150").inFlight(999));
+    assertThat(loss()).isEmpty();
+    cluster.given(v -> v.inFlight(1000));
+    assertThat(loss().map(FloorHeld::distanceBytes)).contains(1050L);
+  }
+
+  @Test
+  void aLeaderWithoutASampleGoesByTheHighWaterMarks() {
+    cluster.sees("a", PrimaryBuilder.aPrimary().at("1:200").build());
+    loseHost("a").candidate("b", "1:149").given(v -> v.longUnseen());
+    assertThat(loss()).isEmpty();
+    cluster.candidate("b", "1:150");
+    assertThat(loss().orElseThrow().unseenBytes()).isEmpty();
+  }
+
+  @Test
+  void aRuleThatThePrimaryNeverConfirmedHoldsNothingUp() {
+    cluster.pendingRule(0, "");
+    loseHost("a").candidate("b", "1:100").given(v -> v.sampled("1:100"));
+    assertThat(loss()).isPresent();
+  }
+
+  @Test
+  void aSecondFailoverNeedsOnlyWhatTheFirstOneKept() {
+    loseHost("a").candidate("b", "1:110").choosePromotion("b", "1:110", "", 0).confirm("1:110 2");
+    loseHost("b").candidate("c", "1:109").given(v -> v.sampled("2:120"));
+    assertThat(loss()).isEmpty();
+    cluster.candidate("c", "1:110");
+    assertThat(loss().map(FloorHeld::distanceBytes)).contains(10L);
+  }
+
+  private ClusterBuilder loseHost(String primary) {
+    return cluster.begin().silent(primary, 60_000).given(v -> v.leaseEndsIn(primary, 0));
+  }
+
+  /** Returns the loss of the failover; empty if there is no failover. */
+  private Optional<FloorHeld> loss() {
+    ClusterView view = cluster.view();
+    ChoosingPrimary begun = (ChoosingPrimary) view.state().operation();
+    return PrimaryChoiceResult.of(view, begun, FailoverCandidate.of(view, begun))
+        .choice()
+        .map(choice -> (FloorHeld) choice.completeness().getLast());
+  }
+}
