@@ -31,7 +31,7 @@ public final class CheckText {
     CertificatesText.summary(status).ifPresent(text.passed::add);
     text.problems.addAll(CertificatesText.problems(status));
     for (ClusterStatus cluster : status.getClustersList()) {
-      text.check(cluster);
+      text.check(cluster, status.getManagersList());
       text.checkZones(cluster, status.getManagersList());
     }
     return text;
@@ -77,7 +77,7 @@ public final class CheckText {
     }
   }
 
-  private void check(ClusterStatus cluster) {
+  private void check(ClusterStatus cluster, List<ManagerStatus> managers) {
     String name = cluster.getName() + ": ";
     ControllerFaultText.of(cluster).ifPresent(line -> problems.add(name + line));
     PauseText.of(cluster).forEach(line -> problems.add(name + line));
@@ -102,6 +102,11 @@ public final class CheckText {
     }
     if (TakeoverText.isImpossible(cluster)) {
       problems.add(name + TakeoverText.ofImpossible(cluster));
+    } else if (TakeoverText.losesManagersWithPrimary(cluster, managers)) {
+      problems.add(
+          name
+              + "if the host of %s fails, there is no failover, because too few managers run elsewhere; put three on different hosts: primacy managers add"
+                  .formatted(cluster.getPrimary()));
     } else if (WriteGapText.isProblem(cluster)) {
       problems.add(name + WriteGapText.of(cluster));
     } else if (!WriteGapText.isShort(cluster.getWriteGap())) {

@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.FailoverBlocker;
+import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.PreflightWarning;
@@ -13,7 +14,9 @@ import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.core.cluster.LossPolicy;
+import dev.primacy.core.id.Address;
 import dev.primacy.wire.ValueMapper;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -47,6 +50,25 @@ final class TakeoverText {
         && cluster.getNodesList().stream()
             .filter(node -> node.getName().equals(cluster.getWriteGap().getCandidate()))
             .noneMatch(node -> isObstacle(node.getTakeoverObstacle()));
+  }
+
+  /** Whether the managers on other hosts than the primary's are no majority. */
+  static boolean losesManagersWithPrimary(ClusterStatus cluster, List<ManagerStatus> managers) {
+    Optional<String> host =
+        cluster.getNodesList().stream()
+            .filter(node -> node.getName().equals(cluster.getPrimary()))
+            .findFirst()
+            .flatMap(node -> hostOf(node.getAddress()));
+    long lost =
+        managers.stream()
+            .filter(m -> host.isPresent() && hostOf(m.getAddress()).equals(host))
+            .count();
+    return cluster.getFailoverPossible() && lost > 0 && 2 * lost >= managers.size();
+  }
+
+  /** A loopback address names no host. */
+  private static Optional<String> hostOf(String address) {
+    return Address.parse(address).filter(a -> !a.isLoopback()).map(Address::host);
   }
 
   static boolean breaksApplications(PreflightWarning warning) {

@@ -183,7 +183,7 @@ public final class EnumText {
           "no standby is promoted, because the settings exclude all nodes that hold every"
               + " acknowledged commit";
       case NO_ACTION_REASON_WAITING_FOR_OLD_PRIMARY ->
-          "waiting for another node that can be a synchronous standby of the new primary";
+          "waiting for another node that holds more WAL, or can be a synchronous standby of the new primary";
       case NO_ACTION_REASON_PROMOTING -> "the chosen node is being promoted";
       case NO_ACTION_REASON_WAITING_FOR_FIRST_COMMIT ->
           "waiting for the first commit of the new primary";

@@ -3,6 +3,7 @@ package dev.primacy.cli.output;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.Absence;
+import dev.primacy.api.v1.AcceptedFence;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.ExplainResponse;
 import dev.primacy.api.v1.FailoverBlocker;
@@ -401,5 +402,30 @@ final class StatusTextTest {
     assertThat(TakeoverText.ofImpossible(cluster.build())).endsWith("wait until n3 streams");
     cluster.addPausesBuilder().setNode("n3");
     assertThat(TakeoverText.ofImpossible(cluster.build())).endsWith("resume orders --node n3");
+  }
+
+  @Test
+  void checkSaysWhyTheLossOfThePrimarysHostWouldGetNoFailover() {
+    StatusResponse.Builder status = Answers.status().toBuilder();
+    ClusterStatus.Builder cluster = status.getClustersBuilder(0).setFailoverPossible(false);
+    cluster.setFailoverBlocker(FailoverBlocker.FAILOVER_BLOCKER_NO_FENCE);
+    cluster.getPolicyBuilder().setRequired(0).setFence(AcceptedFence.ACCEPTED_FENCE_COMMAND);
+    assertThat(problems(status))
+        .contains("nothing would fence it", "set orders failover.fence=lease");
+
+    cluster.setFailoverBlocker(FailoverBlocker.FAILOVER_BLOCKER_LOSS_ABOVE_LIMIT);
+    assertThat(problems(status)).contains("too far behind", "failover.max_lag_last_seen=SIZE");
+    cluster.getPolicyBuilder().setLossBoundBytes(1);
+    assertThat(problems(status)).contains("unset orders failover.max_data_loss");
+
+    cluster.setFailoverPossible(true);
+    status.getManagersBuilder(0).setAddress("n2.example:7400");
+    assertThat(problems(status)).doesNotContain("too few managers");
+    status.getManagersBuilder(1).setAddress("n2.example:7410");
+    assertThat(problems(status)).contains("too few managers run elsewhere");
+  }
+
+  private static String problems(StatusResponse.Builder status) {
+    return String.join("\n", CheckText.of(status.build()).problems());
   }
 }

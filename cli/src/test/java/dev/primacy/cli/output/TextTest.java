@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.CompletenessKind;
 import dev.primacy.api.v1.ExplainResponse;
+import dev.primacy.api.v1.FailoverResponse;
 import dev.primacy.api.v1.Fencing;
 import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.HistoryResponse;
@@ -199,5 +200,13 @@ final class TextTest {
 
   private static List<String> lines(String text) {
     return text.lines().toList();
+  }
+
+  @Test
+  void aLossWithinTheLimitIsShownAsKnownAndPossible() {
+    FailoverResponse.Builder plan = FailoverResponse.newBuilder();
+    plan.getAllowedLossBuilder().setDistanceBytes(1024).setUnseenBytes(2048);
+    assertThat(ForcedFailoverText.of("orders", plan.build()).getLast())
+        .contains("known loss: 1.0 kB", "possible loss: about 3.0 kB");
   }
 }

@@ -13,6 +13,7 @@ import dev.primacy.core.cluster.ReplicatedCommand.ResumeFailovers;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.evidence.PrimaryChoice;
@@ -134,7 +135,7 @@ public final class Failover {
     }
 
     boolean alone = choice.followers().size() < choice.required();
-    if (alone && isWorthWaiting(view, begun, choice)) {
+    if ((alone || losesKnownWal(view, choice)) && isWorthWaiting(view, begun, choice)) {
       return new Hold(NoActionReason.WAITING_FOR_OLD_PRIMARY);
     }
     if (isPreferredExpected(view, begun, choice)) {
@@ -143,9 +144,17 @@ public final class Failover {
     return new Commit(new Choose(view.state().epoch(), choice));
   }
 
+  /** A limit on the lag is no reason to discard WAL that another node will offer in a moment. */
+  private static boolean losesKnownWal(ClusterView view, PrimaryChoice choice) {
+    return view.state().policy().lossInForce().limitsOnlyLag()
+        && choice.completeness().stream()
+            .anyMatch(c -> c instanceof Completeness.FloorHeld held && held.distanceBytes() > 0);
+  }
+
   /**
    * Whether to wait for another node that may still become a candidate, and so a synchronous
-   * standby or the better choice. That costs nothing: no commit could be acknowledged without it.
+   * standby or the better choice. Without it, no commit could be acknowledged, or some would be
+   * lost.
    */
   private static boolean isWorthWaiting(
       ClusterView view, ChoosingPrimary begun, PrimaryChoice choice) {

@@ -5,15 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.decision.Decision;
+import dev.primacy.core.decision.Failover;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.evidence.Completeness.FloorHeld;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.NoActionReason;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -82,6 +86,16 @@ final class LagLastSeenTest {
     assertThat(loss()).isEmpty();
     cluster.candidate("c", "1:110");
     assertThat(loss().map(FloorHeld::distanceBytes)).contains(10L);
+  }
+
+  @Test
+  void aCrashedPrimaryIsWaitedForIfItAloneHoldsWal() {
+    cluster.begin().promised("a").sees("a", new ObservedServer.Down(false));
+    cluster.candidate("b", "1:100").candidate("c", "1:100").given(v -> v.sampled("1:110"));
+    assertThat(Failover.decide(cluster.view()))
+        .isEqualTo(new Decision.Hold(NoActionReason.WAITING_FOR_OLD_PRIMARY));
+    cluster.candidate("c", "1:110");
+    assertThat(Failover.decide(cluster.view())).isInstanceOf(Decision.Commit.class);
   }
 
   private ClusterBuilder loseHost(String primary) {
