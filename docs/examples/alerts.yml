@@ -42,6 +42,13 @@ groups:
         annotations:
           summary: "commits in {{ $labels.cluster }} wait for fewer standbys than its policy requires"
 
+      - alert: PrimacyUnprotectedWriter
+        expr: max by (cluster, writer, remedy) (primacy_agent_unprotected_writer)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "a failover of {{ $labels.cluster }} may lose commits of {{ $labels.writer }}; {{ $labels.remedy }}"
+
       - alert: PrimacyZonePromiseBroken
         expr: max by (cluster) (primacy_cluster_zone_promise_broken) == 1
         for: 1m
@@ -157,7 +164,7 @@ groups:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} archives no WAL as a primary: run primacy check"
 
       - alert: PrimacyProblemRemains
-        expr: max by (cluster, kind) (primacy_agent_problem{kind!~"archiver_.*|archived_file_.*|archive_not_readable|archive_hole|history_not_archived|foreign_timeline|timeline_clash|restart_pending|role_change_failed"})
+        expr: max by (cluster, kind) (primacy_agent_problem{kind!~"archiver_.*|archived_file_.*|archive_not_readable|archive_hole|history_not_archived|foreign_timeline|timeline_clash|restart_pending|role_change_failed|unprotected_writer"})
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -10,6 +10,8 @@ tests:
       - {series: 'primacy_agent_problem{cluster="drops", kind="archive_not_readable"}', values: '1+0x12'}
       - {series: 'primacy_agent_problem{cluster="slot", kind="unread_slot"}', values: '1+0x12'}
       - {series: 'primacy_agent_problem{cluster="planned", kind="restart_pending"}', values: '1+0x12'}
+      - {series: 'primacy_agent_problem{cluster="subscriber", kind="unprotected_writer"}', values: '1+0x12'}
+      - {series: 'primacy_agent_unprotected_writer{cluster="subscriber", writer="s", remedy="r"}', values: '1+0x12'}
       - {series: 'primacy_node_archiver_off{cluster="uneven"}', values: '1+0x12'}
       - {series: 'primacy_node_archiver_off{cluster="even"}', values: '0+0x12'}
       - {series: 'primacy_cluster_zone_promise_broken{cluster="one-zone"}', values: '0+0x9 1+0x2'}
@@ -22,6 +24,7 @@ tests:
           - {labels: '{alertname="PrimacyArchiverBehind", cluster="hangs"}', value: 1}
           - {labels: '{alertname="PrimacyRestoreAtRisk", cluster="drops"}', value: 1}
           - {labels: '{alertname="PrimacyProblemRemains", cluster="slot"}', value: 1}
+          - {labels: '{alertname="PrimacyUnprotectedWriter", cluster="subscriber"}', value: 1}
           - {labels: '{alertname="PrimacyArchiverOff", cluster="uneven"}', value: 1}
           - {labels: '{alertname="PrimacyZonePromiseBroken", cluster="one-zone"}', value: 1}
   - interval: 1m

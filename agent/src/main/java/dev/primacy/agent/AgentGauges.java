@@ -72,9 +72,10 @@ final class AgentGauges implements Consumer<GaugeReadings> {
         details.getFindingsList().stream()
             .anyMatch(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_ROLE_CHANGE_FAILED);
     page.set(AgentMetric.ROLE_CHANGE_FAILED, commandFailed);
-    page.set(
-        AgentMetric.TROUBLE,
-        commandFailed || facts.trouble().isPresent() || details.hasSynchronousCommitResets());
+    page.set(AgentMetric.TROUBLE, commandFailed || facts.trouble().isPresent());
+    details.getFindingsList().stream()
+        .filter(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_UNPROTECTED_WRITER)
+        .forEach(f -> page.set(AgentMetric.UNPROTECTED_WRITER, true, f.getName(), f.getOther()));
     for (SlotWal slot : details.getSlotsList()) {
       page.set(AgentMetric.SLOT_KEPT, slot.getKeptBytes(), slot.getName());
       page.set(AgentMetric.SLOT_LOST, slot.getLost(), slot.getName());

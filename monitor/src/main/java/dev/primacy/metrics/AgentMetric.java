@@ -142,6 +142,12 @@ public enum AgentMetric implements Metric {
       GAUGE,
       "1 while `status` shows a problem of this node, for example a failed action, until one"
           + " succeeds; 0 otherwise."),
+  UNPROTECTED_WRITER(
+      "primacy_agent_unprotected_writer",
+      GAUGE,
+      "1 for each subscription, role or database whose commits do not wait for the synchronous standbys.",
+      "writer",
+      "remedy"),
   ROLE_CHANGE_FAILED(
       "primacy_agent_on_role_change_failed",
       GAUGE,

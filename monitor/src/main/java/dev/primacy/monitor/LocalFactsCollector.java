@@ -312,7 +312,6 @@ public final class LocalFactsCollector implements AutoCloseable {
   }
 
   private void noteDetails(ServerState state, ObservedServer server) {
-    state.settings().exemptions().ifPresent(details::setSynchronousCommitResets);
     if (server instanceof ObservedServer.Standby standby) {
       details.setReplayPace(pace(state, standby.end().lsn()));
     } else {

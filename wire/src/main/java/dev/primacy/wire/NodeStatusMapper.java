@@ -33,10 +33,6 @@ import java.util.Optional;
 /** Converts the state of one node to the API message for operators. */
 public final class NodeStatusMapper {
 
-  private static final String EXEMPTED =
-      "synchronous_commit is lowered for a role or a database: its commits wait for no standby,"
-          + " and a failover may lose them; to undo that, run: ";
-
   private static final String WAL_REMOVED =
       "the primary has removed WAL that this node still needs, so it cannot follow; it gets that"
           + " WAL from the archive, or else is cloned, as soon as no commit depends on them";
@@ -88,7 +84,7 @@ public final class NodeStatusMapper {
         .ifPresent(finding -> builder.getDetailsBuilder().addFindings(finding));
     UpstreamFinding.present(view, id).ifPresent(upstream -> builder.setUpstream(upstream.name()));
     UpstreamFinding.of(view, id).ifPresent(found -> builder.getDetailsBuilder().addFindings(found));
-    problem(view, id, details).ifPresent(builder::setTrouble);
+    problem(view, id).ifPresent(builder::setTrouble);
     shown
         .end()
         .ifPresent(
@@ -207,12 +203,10 @@ public final class NodeStatusMapper {
   }
 
   /** Returns the last problem on the node's host, in words. */
-  public static Optional<String> problem(
-      ClusterView view, NodeId id, Map<NodeId, ServerDetails> details) {
+  public static Optional<String> problem(ClusterView view, NodeId id) {
     return view.observations(id)
         .report()
-        .flatMap(h ->
-            missingMemory(view, id).or(() -> trouble(view, h.report(), detailsOf(id, details))));
+        .flatMap(h -> missingMemory(view, id).or(() -> trouble(view, h.report())));
   }
 
   /** Says what an agent without a state file waits for. */
@@ -226,20 +220,13 @@ public final class NodeStatusMapper {
         : Optional.empty();
   }
 
-  private static Optional<String> trouble(
-      ClusterView view, AgentReport report, ServerDetails details) {
+  private static Optional<String> trouble(ClusterView view, AgentReport report) {
     if (RemovedWal.isNeededBy(view, report.node())) {
       return Optional.of(WAL_REMOVED);
     }
     return report.server() instanceof ObservedServer.Unusable(String reason)
         ? Optional.of(reason)
-        : report
-            .facts()
-            .trouble()
-            .or(() ->
-                details.hasSynchronousCommitResets()
-                    ? Optional.of(EXEMPTED + details.getSynchronousCommitResets())
-                    : Optional.empty());
+        : report.facts().trouble();
   }
 
   private static boolean isAcknowledger(ClusterView view, NodeId id) {

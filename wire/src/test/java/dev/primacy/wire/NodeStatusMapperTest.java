@@ -134,8 +134,7 @@ final class NodeStatusMapperTest {
   void theAgentsDetailsAreShownWithTheManagersOwnFindings() {
     ClusterBuilder trio =
         trio().facts("a", f -> f.maxConnections(80)).facts("b", f -> f.maxConnections(50));
-    ServerDetails.Builder details =
-        ServerDetails.newBuilder().setSynchronousCommitResets("alter role app");
+    ServerDetails.Builder details = ServerDetails.newBuilder();
     details.addFindingsBuilder().setName("work_mem");
     details.getReplayPaceBuilder().setPaused(true);
     NodeId b = new NodeId("b");
@@ -147,7 +146,6 @@ final class NodeStatusMapperTest {
         .extracting(ServerFinding::getName)
         .containsExactly("work_mem", "max_connections");
     assertThat(status.getDetails().getReplayPace().getPaused()).isTrue();
-    assertThat(status.getTrouble()).endsWith("alter role app");
   }
 
   private static ClusterBuilder trio() {

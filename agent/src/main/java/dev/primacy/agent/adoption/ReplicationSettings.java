@@ -1,6 +1,7 @@
 package dev.primacy.agent.adoption;
 
 import dev.primacy.agent.logical.SlotSupport;
+import dev.primacy.agent.settings.UnprotectedWriters;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
@@ -121,6 +122,9 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
   }
 
   private void checkCommits() throws SQLException {
+    if (server.isPrimary() && server.config().cluster().policy().required() > 0) {
+      UnprotectedWriters.find(server.session()).forEach(writer -> plan.note(writer.getCause()));
+    }
     boolean forAllRoles =
         server.holds(
             "exists (select from pg_db_role_setting where setrole = 0 and setdatabase = 0 and 'synchronous_commit=remote_apply' = any (setconfig))");

@@ -211,7 +211,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     this.settings = new OwnedSettingsWatch(instance, observations, reverted);
     this.hostSettings = new HostSettingsWatch(instance, reverted);
     this.configuration = lasting.configuration;
-    this.catalog = new CatalogReconciler(config, marker);
+    this.catalog = new CatalogReconciler(config, marker, instance.findings());
     this.slots = new SlotKeeper(instance, lasting.observeSoon);
     this.replayUnblocker = new ReplayUnblocker(instance, lasting.acknowledges);
     this.incompleteRecord = new IncompleteWalRecordRemover(instance);
@@ -264,6 +264,9 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
         facts = pause.isPresent() ? onlyObserve(pause.get(), facts) : withShutdown(maintain(facts));
         backlog.keepIfDue(facts, pause.isPresent());
         timelines.checkIfDue(facts, pause.isPresent());
+      }
+      if (facts.server() instanceof ObservedServer.Standby || facts.incarnation() == 0) {
+        catalog.clearFindings();
       }
       ServerDetails.Builder found = collector.details().toBuilder();
       tls.checkIfDue(facts.server());
@@ -383,6 +386,9 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       if (facts.server() instanceof ObservedServer.Primary
           || (facts.server() instanceof ObservedServer.Standby && closedEnd().isEmpty())) {
         hostSettings.reviewIfDue(facts);
+      }
+      if (facts.server() instanceof ObservedServer.Primary) {
+        catalog.onlyReviewIfDue(observations.incarnation());
       }
       keepSlots(facts);
       return found;

@@ -3,6 +3,7 @@ package dev.primacy.agent.settings;
 import dev.primacy.agent.copy.CopySource;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.postgres.EpochMarkerTable;
+import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.session.OwnDatabase;
@@ -21,6 +22,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Reports changes to the databases and roles that Primacy needs. Otherwise they would show only at
  * the next failover. It undoes none, but makes its own database and schema again if they are gone.
+ * It also reports {@link UnprotectedWriters}.
  *
  * <p>Only a primary can do that. It uses its own thread and session, because {@code CREATE
  * DATABASE} may wait minutes for a checkpoint.
@@ -52,12 +54,16 @@ public final class CatalogReconciler implements AutoCloseable {
       """;
   private static final String MAY_LOG_IN =
       "select rolcanlogin from pg_authid where rolname = session_user";
+  private static final String WRITERS = "commits that wait for no standby";
+  private static final String IS_SYNCHRONOUS =
+      "select current_setting('synchronous_standby_names') <> ''";
   private static final String NEWEST = "select coalesce(max(epoch), 0) from primacy.epoch";
   private static final String OPEN = "select datallowconn from pg_database where datname = ";
 
   private final LocalServerSettings config;
   private final EpochMarkerTable marker;
   private final ReplicationRole role;
+  private final Findings findings;
   private final BackgroundTask checks = BackgroundTask.named("catalog-watch");
   private volatile @Nullable SuperuserSession session;
   private volatile Optional<String> trouble = Optional.empty();
@@ -65,7 +71,8 @@ public final class CatalogReconciler implements AutoCloseable {
   private volatile Optional<Boolean> remoteApply = Optional.empty();
   private int failures; // one check at a time uses it
 
-  public CatalogReconciler(LocalServerSettings config, EpochMarkerTable marker) {
+  public CatalogReconciler(LocalServerSettings config, EpochMarkerTable marker, Findings findings) {
+    this.findings = findings;
     this.config = config;
     this.marker = marker;
     this.role = new ReplicationRole(config);
@@ -78,13 +85,28 @@ public final class CatalogReconciler implements AutoCloseable {
    * @return what the last check has found, in words for operators
    */
   public Optional<String> checkIfDue(long forIncarnation) {
-    if (forIncarnation != incarnation) {
-      incarnation = forIncarnation;
+    noteIncarnation(forIncarnation);
+    checks.start(PAUSE, () -> check(forIncarnation, false));
+    return trouble;
+  }
+
+  /** Replaces {@link #checkIfDue} during a pause, and changes nothing. */
+  public void onlyReviewIfDue(long forIncarnation) {
+    noteIncarnation(forIncarnation);
+    checks.start(PAUSE, () -> check(forIncarnation, true));
+  }
+
+  /** Takes back the findings of a server that is no longer the primary. */
+  public void clearFindings() {
+    findings.publish(WRITERS, List.of());
+  }
+
+  private void noteIncarnation(long current) {
+    if (current != incarnation) {
+      incarnation = current;
       closeSession();
       trouble = Optional.empty();
     }
-    checks.start(PAUSE, () -> check(forIncarnation));
-    return trouble;
   }
 
   /** Sets what the next check makes of {@link RemoteApply}; if empty, it stays as it is. */
@@ -97,9 +119,17 @@ public final class CatalogReconciler implements AutoCloseable {
     checks.postpone(PAUSE);
   }
 
-  private void check(long forIncarnation) {
+  private void check(long forIncarnation, boolean paused) {
     try {
       SuperuserSession open = open();
+      boolean synchronous = open.one(IS_SYNCHRONOUS, row -> row.getBoolean(1));
+      findings.publish(WRITERS, synchronous ? UnprotectedWriters.find(open) : List.of());
+      if (paused) {
+        if (!open.isKept()) {
+          closeSession();
+        }
+        return;
+      }
       Optional<Boolean> wanted = remoteApply;
       if (wanted.isPresent()) {
         RemoteApply.ensure(open, wanted.get());
@@ -117,7 +147,7 @@ public final class CatalogReconciler implements AutoCloseable {
       failures = 0;
     } catch (SQLException | IOException e) {
       closeSession();
-      if (++failures >= FAILURES) {
+      if (!paused && ++failures >= FAILURES) {
         trouble =
             Optional.of(
                 "what Primacy needs in the database cannot be checked or restored, and a failover"

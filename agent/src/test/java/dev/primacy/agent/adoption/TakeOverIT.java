@@ -242,6 +242,10 @@ class TakeOverIT {
       String rules = Files.readString(a.config.hbaFile());
       AdoptedServers servers = new AdoptedServers(a);
       servers.refuses(a, "synchronous_commit is remote_apply");
+      a.execute("create subscription s connection '' publication p with (connect = false)");
+      String remedy = "alter subscription s set (synchronous_commit = on)";
+      assertThat(servers.plan(a).getNotesList()).anyMatch(note -> note.endsWith(remedy));
+      a.execute(remedy);
       Policy p = a.config.cluster().policy();
       Policy applying =
           new Policy(

@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.agent.server.OrdinaryUser;
 import dev.primacy.agent.server.TestCluster;
 import dev.primacy.agent.server.TestServer;
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -63,19 +66,44 @@ class OwnedSettingsWatchIT {
 
   /** These settings override the command line, so Primacy can only report them. */
   @Test
-  void rolesAndDatabasesWhoseCommitsWaitForNoStandbyAreReported() throws Exception {
+  void eachWriterThatWaitsForNoStandbyIsReportedWithItsRemedy() throws Exception {
     TestServer standby = cluster.standby("b", primary, 11);
     primary.does(new LoadRule(4, DurabilityRule.any(1, List.of(standby.admission(11)))));
-    assertThat(primary.details().getSynchronousCommitResets()).isEmpty();
-    execute("create role billing");
-    execute("alter role billing set synchronous_commit = local");
-    execute("alter database postgres set synchronous_commit = off");
-    assertThat(primary.details().getSynchronousCommitResets())
-        .contains("alter role billing reset synchronous_commit")
-        .contains("alter database postgres reset synchronous_commit");
-    execute("alter role billing set synchronous_commit = on");
-    execute("alter database postgres reset synchronous_commit");
-    assertThat(primary.details().getSynchronousCommitResets()).isEmpty();
+    String subscribe =
+        "create subscription %s connection '' publication p with (connect = false%s)";
+    primary.execute(
+        subscribe.formatted("\"Orders\"", ""),
+        subscribe.formatted("safe", ", synchronous_commit = 'TRUE'"),
+        "create role billing",
+        "alter role billing set synchronous_commit = remote_apply",
+        "alter role billing in database postgres set synchronous_commit = remote_write",
+        "alter role all set synchronous_commit = local",
+        "alter database postgres set synchronous_commit = off");
+    List<ServerFinding> found = TestCluster.await().until(this::writers, all -> all.size() >= 4);
+    assertThat(found)
+        .noneMatch(ServerFinding::getWarning)
+        .extracting(ServerFinding::getName)
+        .containsExactly(
+            "every role",
+            "the database postgres",
+            "the role billing in database postgres",
+            "the subscription \"Orders\" of the database postgres");
+
+    try (SuperuserSession dropping = primary.session()) {
+      dropping.execute("begin; lock pg_subscription");
+      assertThat(primary.isPrimary()).isTrue();
+    }
+    primary.local.noteGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
+    for (ServerFinding writer : found) {
+      execute(writer.getCause().replaceFirst(".*: ", ""));
+    }
+    TestCluster.await().until(() -> writers().isEmpty());
+  }
+
+  private List<ServerFinding> writers() {
+    return primary.details().getFindingsList().stream()
+        .filter(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_UNPROTECTED_WRITER)
+        .toList();
   }
 
   @Test

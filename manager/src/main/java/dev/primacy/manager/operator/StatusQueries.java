@@ -199,7 +199,7 @@ public record StatusQueries(
   }
 
   private Optional<NodeProblem> nodeProblem(ClusterView view, NodeId id) {
-    return NodeStatusMapper.problem(view, id, agents.details(view.state().id()))
+    return NodeStatusMapper.problem(view, id)
         .map(words -> NodeProblem.newBuilder().setNode(id.name()).setProblem(words).build());
   }
 

@@ -46,12 +46,7 @@ public record ServerState(
   public record Sender(
       int pid, String lastReply, boolean synchronous, Walsender row, LagTimes lag) {}
 
-  /**
-   * The settings that a new session would see.
-   *
-   * @param exemptions statements that would restore {@code synchronous_commit} for roles and
-   *     databases for which it was lowered; their commits wait for no standby
-   */
+  /** The settings that a new session would see. */
   public record Settings(
       String standbyNames,
       String primaryConninfo,
@@ -60,7 +55,6 @@ public record ServerState(
       boolean archiving,
       long segmentBytes,
       long applyDelayMillis,
-      Optional<String> exemptions,
       boolean logsHints) {
 
     static Settings read(ResultSet row) throws SQLException {
@@ -72,7 +66,6 @@ public record ServerState(
           row.getBoolean("archiving"),
           row.getLong("segment_bytes"),
           row.getLong("apply_delay"),
-          Optional.ofNullable(row.getString("exemptions")),
           row.getBoolean("logs_hints"));
     }
   }
@@ -108,17 +101,7 @@ public record ServerState(
               current_setting('archive_mode') <> 'off' as archiving,
               pg_size_bytes(current_setting('wal_segment_size')) as segment_bytes,
                    (extract(epoch from current_setting('recovery_min_apply_delay')::interval)
-                     * 1000)::bigint as apply_delay,
-              (select string_agg(format('alter %s reset synchronous_commit', coalesce(nullif(
-                   concat_ws(' in ', 'role ' || quote_ident(rolname),
-                     'database ' || quote_ident(datname)), ''), 'role all')), '; ')
-               from pg_db_role_setting
-                 left join pg_roles r on r.oid = setrole
-                 left join pg_database d on d.oid = setdatabase
-               where not pg_is_in_recovery()
-                 and current_setting('synchronous_standby_names') <> ''
-                 and setconfig::text ~* 'synchronous_commit=(off|local|remote_write|false|no|0)'
-              ) as exemptions) s
+                     * 1000)::bigint as apply_delay) s
         left join lateral
           (select case when status = 'streaming' then pid end as streaming_pid,
              extract(epoch from clock_timestamp() - last_msg_receipt_time) * 1000 as heard
