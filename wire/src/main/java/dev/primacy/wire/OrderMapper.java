@@ -83,8 +83,13 @@ public final class OrderMapper {
       case Goal.StopPrimary _ -> builder.setStopPrimary(StopPrimary.getDefaultInstance());
       case Goal.Paused(var serving) ->
           builder.setPaused(Paused.newBuilder().setServing(SERVING.write(serving)));
-      case Goal.Observe(boolean primary, boolean serves) ->
-          builder.getObserveBuilder().setPrimary(primary).setServes(serves);
+      case Goal.Observe(boolean primary, boolean serves, var other) ->
+          builder
+              .getObserveBuilder()
+              .setPrimary(primary)
+              .setServes(serves)
+              .setOtherPrimary(other.map(Goal.OtherPrimary::address).orElse(""))
+              .setApplicationName(other.flatMap(Goal.OtherPrimary::applicationName).orElse(""));
       case Goal.Adopt(long token, var upstream, long systemId, long highest) -> {
         var adopt =
             builder
@@ -125,9 +130,18 @@ public final class OrderMapper {
                   goal.getPrepareSwitchover().getCheckpoint()));
       case STOP_PRIMARY -> Optional.of(new Goal.StopPrimary());
       case PAUSED -> Optional.of(new Goal.Paused(SERVING.read(goal.getPaused().getServing())));
-      case OBSERVE ->
-          Optional.of(
-              new Goal.Observe(goal.getObserve().getPrimary(), goal.getObserve().getServes()));
+      case OBSERVE -> {
+        var observe = goal.getObserve();
+        Optional<String> name =
+            Optional.of(observe.getApplicationName()).filter(given -> !given.isEmpty());
+        yield Optional.of(
+            new Goal.Observe(
+                observe.getPrimary(),
+                observe.getServes(),
+                Optional.of(observe.getOtherPrimary())
+                    .filter(address -> !address.isEmpty())
+                    .map(address -> new Goal.OtherPrimary(address, name))));
+      }
       case ADOPT -> {
         var adopt = goal.getAdopt();
         yield Optional.of(

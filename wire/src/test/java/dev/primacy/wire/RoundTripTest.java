@@ -90,6 +90,9 @@ class RoundTripTest {
         new Goal.Paused(Goal.Paused.Serving.READS),
         new Goal.PromiseOnly(),
         new Goal.Observe(true, false),
+        new Goal.Observe(
+            false, true, Optional.of(new Goal.OtherPrimary("b:1", Optional.of("a_1")))),
+        new Goal.Observe(false, true, Optional.of(new Goal.OtherPrimary("b:1", Optional.empty()))),
         new Goal.Adopt(61, Optional.empty(), -62, 63),
         new Goal.Adopt(61, Optional.of("pg1:5432"), 62, 63),
         new Goal.Stopped(),

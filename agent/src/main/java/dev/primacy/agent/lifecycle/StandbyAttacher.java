@@ -9,6 +9,7 @@ import dev.primacy.monitor.WalEndFinder;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.datadir.WalEndAtFollow;
 import dev.primacy.postgres.process.EffectOutcome;
@@ -125,16 +126,22 @@ public final class StandbyAttacher {
   }
 
   private ConnInfo conninfo(Attach effect, Address upstream) throws IOException {
+    ConnInfo conninfo = conninfo(instance.config(), upstream, effect.upstream().applicationName());
+    return effect.upstream().primary().map(conninfo::asCascadeOf).orElse(conninfo);
+  }
+
+  /** Returns the {@code primary_conninfo} with which this node streams from {@code upstream}. */
+  public static ConnInfo conninfo(
+      LocalServerSettings config, Address upstream, String applicationName) throws IOException {
     Map<String, String> options = new LinkedHashMap<>();
     options.put("host", upstream.host());
     options.put("port", Integer.toString(upstream.port()));
-    options.put("user", instance.config().replication().user());
+    options.put("user", config.replication().user());
     options.put("dbname", OwnDatabase.NAME); // only the slot sync worker uses it
-    options.put("passfile", instance.config().passFile().toString());
-    options.put("application_name", effect.upstream().applicationName());
-    options.putAll(instance.config().tlsDirectory().options(upstream));
+    options.put("passfile", config.passFile().toString());
+    options.put("application_name", applicationName);
+    options.putAll(config.tlsDirectory().options(upstream));
 
-    ConnInfo conninfo = new ConnInfo(options);
-    return effect.upstream().primary().map(conninfo::asCascadeOf).orElse(conninfo);
+    return new ConnInfo(options);
   }
 }

@@ -65,7 +65,7 @@ record PlainSettings(LocalServerSettings config) {
     DurableFiles.edit(directory.autoConfFile(), file.without(removed).with(added).text());
   }
 
-  private boolean wasManaged(Map<String, String> present) {
+  boolean wasManaged(Map<String, String> present) {
     String rule = present.get(OwnedSettings.STANDBY_NAMES);
     boolean namesGrants = rule != null && rule.matches("|ANY \\d+ \\(\".*_\\d+\"\\)");
     return DurabilityRule.SENTINEL.equals(rule)

@@ -1,8 +1,12 @@
 package dev.primacy.agent.release;
 
 import dev.primacy.agent.backlog.ReleasedBacklog;
+import dev.primacy.agent.lifecycle.StandbyAttacher;
 import dev.primacy.agent.slots.ReleasedSlots;
 import dev.primacy.agent.systemd.FormerUnits;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.node.LocalEffect.LetGo;
+import dev.primacy.core.order.Goal;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
@@ -13,6 +17,7 @@ import dev.primacy.postgres.datadir.WalEndAtFollow;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.session.ConnInfo;
 import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,18 +46,18 @@ public final class ServerRelease {
     this.directory = instance.directory();
   }
 
-  /**
-   * @param asPrimary whether the managers know this node as the primary. A replaced primary keeps
-   *     its {@code standby.signal}, so that a restart makes no second one
-   */
-  public EffectOutcome run(boolean asPrimary, Deadline deadline) throws IOException, SQLException {
+  public EffectOutcome run(LetGo step, Deadline deadline) throws IOException, SQLException {
     // The agent may have been away while an operator restored a backup with the same token.
     boolean isRestored = Files.exists(directory.path().resolve("recovery.signal"));
+    if (!isRestored && needsStandbySignal(step)) {
+      directory.putStandbySignal();
+    }
     return (isRestored
             ? EffectOutcome.DONE
             : new ReleasedSlots(instance)
                 .leaveCascade(deadline)
-                .then(() -> release(asPrimary, deadline)))
+                .then(() -> redirect(step, deadline))
+                .then(() -> release(step, deadline)))
         .then(() -> {
           new FormerUnits(instance.config()).giveBack();
           directory.forgetOwner();
@@ -61,8 +66,53 @@ public final class ServerRelease {
         });
   }
 
-  private EffectOutcome release(boolean asPrimary, Deadline deadline)
-      throws IOException, SQLException {
+  /**
+   * Lets a standby follow the released primary, or else no server: it would acknowledge the commits
+   * of an old primary that starts again. An upstream that the operator has set stays.
+   */
+  private EffectOutcome redirect(LetGo step, Deadline deadline) throws IOException, SQLException {
+    if (step.otherPrimary().isEmpty()
+        || (hasUpstream() && !hasUpstreamOfAgent())
+        || runsAsPrimary()) {
+      return EffectOutcome.DONE;
+    }
+    Goal.OtherPrimary primary = step.otherPrimary().get();
+    if (ConnInfo.upstream(conninfo())
+        .filter(u -> u.primaryAddress().equals(primary.address()))
+        .isPresent()) {
+      return EffectOutcome.DONE;
+    }
+    Optional<Address> address = Address.parse(primary.address());
+    String wanted =
+        primary.applicationName().isPresent() && address.isPresent()
+            ? StandbyAttacher.conninfo(
+                    instance.config(), address.get(), primary.applicationName().get())
+                .text()
+            : "";
+    return new OwnedSettings(instance)
+        .put(
+            Map.of(OwnedSettings.PRIMARY_CONNINFO, wanted, OwnedSettings.PRIMARY_SLOT, ""),
+            deadline);
+  }
+
+  /**
+   * Whether this server must not start as a primary. A pause and a promotion by hand both remove
+   * {@code standby.signal}. After an unfinished adoption, the roles are still the operator's.
+   */
+  private boolean needsStandbySignal(LetGo step) throws IOException {
+    boolean wasManaged =
+        hasUpstreamOfAgent()
+            || new PlainSettings(instance.config()).wasManaged(directory.autoConf().settings());
+    return step.otherPrimary().isPresent()
+        || (!step.asPrimary() && wasManaged && instance.postmaster().isEmpty());
+  }
+
+  private boolean runsAsPrimary() throws IOException, SQLException {
+    return instance.postmaster().isPresent() && !instance.state().inRecovery();
+  }
+
+  private EffectOutcome release(LetGo step, Deadline deadline) throws IOException, SQLException {
+    boolean asPrimary = step.asPrimary();
     Optional<Postmaster> running = instance.postmaster();
     boolean writes =
         running.isPresent()
@@ -72,15 +122,16 @@ public final class ServerRelease {
       directory.removeStandbySignal();
     }
     ReleasedSlots slots = new ReleasedSlots(instance);
-    slots.dropUnattended(writes || asPrimary);
-    ReleasedBacklog.end(directory, !writes && hasUpstream());
+    slots.dropUnattended(
+        asPrimary || (writes && (running.isPresent() || step.otherPrimary().isEmpty())));
+    ReleasedBacklog.end(directory, !writes && hasUpstream() && !directory.hasRunAsPrimary());
     tidyWal(running.isPresent());
 
     PlainSettings plain = new PlainSettings(instance.config());
     Map<String, String> settings = new ReleasedSecrets(instance.config()).copy();
     settings.putAll(new StartOptions(directory).raisedLimits());
     boolean streams = running.isPresent() && instance.state().streaming();
-    if (streams) {
+    if (streams || step.otherPrimary().isPresent()) {
       slots.unusedOnPrimary().ifPresent(slot -> settings.put(OwnedSettings.PRIMARY_SLOT, slot));
     }
     boolean reconnects = streams && settings.containsKey(OwnedSettings.PRIMARY_CONNINFO);
@@ -110,7 +161,15 @@ public final class ServerRelease {
   }
 
   private boolean hasUpstream() throws IOException {
-    return !directory.autoConf().value(OwnedSettings.PRIMARY_CONNINFO).orElse("").isBlank();
+    return !conninfo().isBlank();
+  }
+
+  private boolean hasUpstreamOfAgent() throws IOException {
+    return conninfo().contains(instance.config().passFile().toString());
+  }
+
+  private String conninfo() throws IOException {
+    return directory.autoConf().value(OwnedSettings.PRIMARY_CONNINFO).orElse("");
   }
 
   /** Does what the agent would do before the next start. */

@@ -685,7 +685,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       case Promote step -> promote(step, deadline);
       case LoadRule step -> load(step, deadline);
       case WriteMarker step -> mark(step);
-      case LocalEffect.LetGo step -> letGo(step.asPrimary(), deadline);
+      case LocalEffect.LetGo step -> letGo(step, deadline);
       case Rewind step ->
           (isWarmStandby() ? new ServerStopper(instance).run(deadline) : EffectOutcome.DONE)
               .then(() -> rebuilder.rewind(step, deadline));
@@ -706,12 +706,12 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   }
 
   /** A round that still runs could create a slot or a mark again. */
-  private EffectOutcome letGo(boolean asPrimary, Deadline deadline)
+  private EffectOutcome letGo(LocalEffect.LetGo step, Deadline deadline)
       throws IOException, SQLException {
     return EffectOutcome.doneIf(
             deadline.await(Duration.ofMillis(10), earlierTasksHaveEnded::getAsBoolean),
             "PostgreSQL has not answered the agent's last statements yet")
-        .then(() -> new ServerRelease(instance).run(asPrimary, deadline));
+        .then(() -> new ServerRelease(instance).run(step, deadline));
   }
 
   private boolean isWarmStandby() throws IOException {

@@ -193,6 +193,54 @@ class ServerReleaseIT {
   }
 
   @Test
+  void afterASwitchoverByHandAllFollowTheReleasedPrimary() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestServer a = cluster.primary("a");
+      TestServer b = cluster.detached("b");
+      TestServer c = cluster.detached("c");
+      TestCluster.attach(b, a, 11);
+      TestCluster.attach(c, a, 12);
+      String streaming = "select count(*) from pg_stat_replication where state = 'streaming'";
+      await().until(() -> a.sql(streaming).equals("2"));
+      stopInAPause(a);
+      b.execute("select pg_promote()");
+
+      letGo(b, true);
+      Map.of("a", a, "c", c)
+          .forEach((name, server) ->
+              letGo(
+                  server,
+                  new LocalEffect.LetGo(
+                      false, Optional.of(new Goal.OtherPrimary(b.address(), Optional.of(name))))));
+      DurableFiles.deleteTree(a.config.stateDir());
+      a.restartByHand();
+
+      assertThat(a.sql("select pg_is_in_recovery()")).isEqualTo("t");
+      await().until(() -> b.sql(streaming).equals("2"));
+      commit(b);
+    }
+  }
+
+  @Test
+  void withoutAReleasedPrimaryAStoppedOneStartsAsAStandby() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestServer a = cluster.primary("a");
+      stopInAPause(a);
+      letGo(a, false);
+      assertThat(a.config.directory().startsAsStandby()).isTrue();
+    }
+  }
+
+  private static void stopInAPause(TestServer primary) throws Exception {
+    primary.local.noteGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
+    await()
+        .until(() ->
+            primary.facts().server() instanceof ObservedServer.Primary
+                && !primary.config.directory().startsAsStandby());
+    primary.stopCleanly();
+  }
+
+  @Test
   void anUnfinishedAdoptionKeepsTheOperatorsSettings() throws Exception {
     try (TestCluster cluster = new TestCluster()) {
       TestServer a = HandMadeServers.primary(cluster.server("a"));
@@ -216,12 +264,14 @@ class ServerReleaseIT {
 
   /** Lets go twice, as after a crash of the agent. */
   private static void letGo(TestServer server, boolean asPrimary) {
+    letGo(server, new LocalEffect.LetGo(asPrimary));
+  }
+
+  private static void letGo(TestServer server, LocalEffect.LetGo step) {
     try (ServerGate gate = new ServerGate(server.local)) {
-      gate.noteGoal(new Goal.Observe(asPrimary, true));
+      gate.noteGoal(new Goal.Observe(step.asPrimary(), true));
       for (int i = 0; i < 2; i++) {
-        assertThat(gate.perform(new LocalEffect.LetGo(asPrimary)))
-            .as("%s", gate.observe().trouble())
-            .isTrue();
+        assertThat(gate.perform(step)).as("%s", gate.observe().trouble()).isTrue();
       }
       assertThat(gate.observe().token()).isEmpty();
     }

@@ -28,6 +28,7 @@ import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.order.CloneOptions;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.AdoptionPreflight;
+import dev.primacy.core.preflight.ReleasePreflight;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.MaxWalEndToFollow;
 import java.util.Comparator;
@@ -106,7 +107,44 @@ public final class NodeGoals {
     return Optional.of(
         hasMissedItsReplacement(state, report)
             ? new Goal.Stopped()
-            : new Goal.Observe(isPrimary, node.observed().isEmpty() && !view.hasVoidData(report)));
+            : new Goal.Observe(
+                isPrimary,
+                node.observed().isEmpty() && !view.hasVoidData(report),
+                otherPrimary(view, report)));
+  }
+
+  /**
+   * An agent keeps the first answer, because the managers forget where an observed node's WAL ends.
+   */
+  private static Optional<Goal.OtherPrimary> otherPrimary(ClusterView view, AgentReport report) {
+    if (report.memory().goal() instanceof Goal.Observe accepted) {
+      return accepted.otherPrimary().filter(_ -> !view.hasVoidData(report));
+    }
+    ClusterState state = view.state();
+    NodeId id = report.node();
+    return state
+        .releasedPrimary()
+        .filter(primary -> !primary.equals(id) && report.memory().managesServer())
+        .flatMap(primary ->
+            state
+                .nodes()
+                .find(primary)
+                .map(node ->
+                    new Goal.OtherPrimary(
+                        node.settings().replicationAddress(),
+                        new ReleasePreflight(view).canFollow(id, primary)
+                            ? Optional.of(releasedName(state, id))
+                            : Optional.empty())));
+  }
+
+  /** Returns the name for which the last durability rule waits, if it names the node. */
+  private static String releasedName(ClusterState state, NodeId id) {
+    return state.primaryEpochs().reversed().stream()
+        .flatMap(epoch -> epoch.newestRule().rule().syncStandbys().stream())
+        .filter(grant -> grant.node().equals(id))
+        .findFirst()
+        .map(SyncStandbyGrant::applicationName)
+        .orElse(id.name());
   }
 
   /** A standby waits for the primary, which creates the role with which it must log in. */
@@ -139,25 +177,7 @@ public final class NodeGoals {
    * its host. That is nobody's work by hand, and a pause would keep it open to clients.
    */
   private static boolean hasMissedItsReplacement(ClusterState state, AgentReport report) {
-    boolean wasPrimary =
-        switch (report.memory().goal()) {
-          case Goal.BePrimary _,
-              Goal.PrepareSwitchover _,
-              Goal.PromiseOnly _,
-              Goal.StopPrimary _,
-              Goal.Stopped _ ->
-              true;
-          case Goal.Paused(var serving) -> serving == Goal.Paused.Serving.WRITES;
-          case Goal.Enrol _,
-              Goal.Observe _,
-              Goal.Adopt _,
-              Goal.Bootstrap _,
-              Goal.BeStandby _,
-              Goal.Detached _,
-              Goal.Rebuild _ ->
-              false;
-        };
-    return wasPrimary
+    return report.memory().goal().mayLeavePrimaryRunning()
         && (report.server() instanceof ObservedServer.Primary
             || report.server() instanceof ObservedServer.Unresponsive)
         && state

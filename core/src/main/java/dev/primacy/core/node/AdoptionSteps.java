@@ -25,7 +25,8 @@ final class AdoptionSteps {
     return context.hasData() && token != 0 && memory.owns(token)
         ? new Do(
             new LocalEffect.LetGo(
-                goal.primary() && !(context.server() instanceof ObservedServer.Standby)))
+                goal.primary() && !(context.server() instanceof ObservedServer.Standby),
+                goal.otherPrimary()))
         : new Remember(memory.withOnlyToken(0));
   }
 

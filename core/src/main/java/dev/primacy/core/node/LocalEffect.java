@@ -3,6 +3,7 @@ package dev.primacy.core.node;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.OrderedTimeline;
 import dev.primacy.core.wal.Timeline;
@@ -119,5 +120,9 @@ public sealed interface LocalEffect {
    *
    * @param asPrimary whether the server's next start is one as a primary
    */
-  record LetGo(boolean asPrimary) implements LocalEffect {}
+  record LetGo(boolean asPrimary, Optional<Goal.OtherPrimary> otherPrimary) implements LocalEffect {
+    public LetGo(boolean asPrimary) {
+      this(asPrimary, Optional.empty());
+    }
+  }
 }

@@ -39,6 +39,15 @@ public sealed interface Goal {
     };
   }
 
+  /** Whether a primary that runs under this goal was made by Primacy, and not by hand. */
+  default boolean mayLeavePrimaryRunning() {
+    return switch (this) {
+      case BePrimary _, PrepareSwitchover _, PromiseOnly _, StopPrimary _, Stopped _ -> true;
+      case Paused(var serving) -> serving == Paused.Serving.WRITES;
+      case Enrol _, Observe _, Adopt _, Bootstrap _, BeStandby _, Detached _, Rebuild _ -> false;
+    };
+  }
+
   /** Whether the server is not under Primacy's control. */
   default boolean isObserving() {
     return this instanceof Observe || this instanceof Adopt;
@@ -205,8 +214,24 @@ public sealed interface Goal {
    * @param primary whether the server was released as the primary
    * @param serves whether health checks may invite clients, by the server's real role; false for
    *     data that are not the cluster's
+   * @param otherPrimary present if the server was managed, and another one was released as the
+   *     primary
    */
-  record Observe(boolean primary, boolean serves) implements Goal {}
+  record Observe(boolean primary, boolean serves, Optional<OtherPrimary> otherPrimary)
+      implements Goal {
+    public Observe(boolean primary, boolean serves) {
+      this(primary, serves, Optional.empty());
+    }
+  }
+
+  /**
+   * The primary of a released cluster, for one of the other nodes.
+   *
+   * @param address {@code host:port}
+   * @param applicationName under which the node follows it; empty if the node's WAL may have
+   *     diverged, so that it must follow no server
+   */
+  record OtherPrimary(String address, Optional<String> applicationName) {}
 
   /**
    * Add what Primacy needs to the running server, and otherwise only observe it.

@@ -3,6 +3,7 @@ package dev.primacy.core.preflight;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
@@ -10,8 +11,12 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Checks whether a release leaves one primary with running replication. Afterwards, nobody repairs
@@ -20,15 +25,17 @@ import java.util.Optional;
 public record ReleasePreflight(ClusterView view) {
   /**
    * What speaks against the release, apart from single nodes. Force overrides all but the first
-   * two.
+   * three.
    */
   public enum Obstacle {
     ALREADY_OBSERVED,
     /** The cluster has never had a primary. */
     NOTHING_TO_RELEASE,
+    /** Two servers could take writes afterwards, and only the operator knows which one should. */
+    SEVERAL_PRIMARIES,
     OTHER_OPERATION,
     NO_PRIMARY,
-    SEVERAL_PRIMARIES,
+
     /** The primary has not loaded the newest durability rule. That usually takes a moment. */
     RULE_CHANGING
   }
@@ -39,6 +46,10 @@ public record ReleasePreflight(ClusterView view) {
     AGENT_SILENT,
     /** Its agent finds no data, or has lost its state file, and so lets go of nothing. */
     DATA_UNKNOWN,
+    /** Its agent is silent, and the pause has taken its {@code standby.signal}. */
+    OLD_PRIMARY_SILENT,
+    /** It is left without an upstream, because it may hold WAL that the primary lacks. */
+    CANNOT_FOLLOW,
     /** The rebuild would be given up. */
     REBUILDING,
     NOT_STREAMING
@@ -54,12 +65,13 @@ public record ReleasePreflight(ClusterView view) {
     if (!state.hasHadPrimary()) {
       return Optional.of(Obstacle.NOTHING_TO_RELEASE);
     }
-    if (!(state.operation() instanceof Operation.Steady)) {
-      return Optional.of(Obstacle.OTHER_OPERATION);
-    }
-    if (running().size() > 1) {
+    if (!rivals().isEmpty()) {
       return Optional.of(Obstacle.SEVERAL_PRIMARIES);
     }
+    if (!(state.operation() instanceof Operation.Steady) || running().size() > 1) {
+      return Optional.of(Obstacle.OTHER_OPERATION);
+    }
+
     if (primary().filter(running()::contains).isEmpty()) {
       return Optional.of(Obstacle.NO_PRIMARY);
     }
@@ -76,13 +88,21 @@ public record ReleasePreflight(ClusterView view) {
       return Optional.empty();
     }
     if (view.observations(id).fresh(view.now(), view.times().silent()).isEmpty()) {
-      return Optional.of(Finding.AGENT_SILENT);
+      boolean isReplaced =
+          state.isPaused()
+              && state.primary().equals(Optional.of(id))
+              && !primary().equals(Optional.of(id));
+      return Optional.of(isReplaced ? Finding.OLD_PRIMARY_SILENT : Finding.AGENT_SILENT);
     }
     if (state.nodes().find(id).flatMap(Node::rebuild).isPresent()) {
       return Optional.of(Finding.REBUILDING);
     }
     if (view.report(id).filter(ReleasePreflight::knowsItsData).isEmpty()) {
       return Optional.of(Finding.DATA_UNKNOWN);
+    }
+    if (primary().filter(other -> !other.equals(id) && !canFollow(id, other)).isPresent()
+        && !streams(id)) {
+      return Optional.of(Finding.CANNOT_FOLLOW);
     }
     return primary().equals(Optional.of(id)) || streams(id)
         ? Optional.empty()
@@ -125,11 +145,95 @@ public record ReleasePreflight(ClusterView view) {
     if (state.isObserved() && running().isEmpty()) {
       return state.releasedPrimary(); // perhaps only its agent is silent, so subscribers keep it
     }
+    if (state.isPaused() && running().isEmpty() && mayBeReplacedByHand()) {
+      return Optional.empty();
+    }
     // Data that were never promoted would write on the old primary's timeline.
     return state
         .primary()
         .filter(
             id -> !(state.operation() instanceof Operation.Promoting) || running().contains(id));
+  }
+
+  /**
+   * Whether another node has been promoted, or may have been while the last primary was stopped.
+   */
+  private boolean mayBeReplacedByHand() {
+    PrimaryEpoch last = view.state().primaryEpochs().getLast();
+    boolean isStopped = view.report(last.primary()).isPresent();
+    return view.state().nodes().ids().stream()
+        .filter(id -> !id.equals(last.primary()) && !view.state().isObserved(id))
+        .anyMatch(id ->
+            (isStopped && view.report(id).isEmpty())
+                || timelinesOf(id).anyMatch(last.timeline()::isBelow));
+  }
+
+  private Stream<Timeline> timelinesOf(NodeId id) {
+    return Stream.concat(
+        view.report(id).flatMap(r -> r.facts().storedTimeline()).stream(),
+        view.observations(id).furthest().map(Position::timeline).stream());
+  }
+
+  /**
+   * Returns the nodes that would go on as primaries beside another one. One that has only missed a
+   * failover is stopped instead, and discarded data invite no clients.
+   */
+  public List<NodeId> rivals() {
+    List<NodeId> serving =
+        running().stream()
+            .filter(id -> view.report(id).filter(view::hasDiscardedData).isEmpty())
+            .toList();
+    if (primary().isEmpty()) {
+      return serving.size() > 1 ? serving : List.of();
+    }
+    return serving.stream()
+        .filter(id -> !primary().equals(Optional.of(id)))
+        .filter(
+            id -> view.report(id).filter(r -> r.memory().goal().mayLeavePrimaryRunning()).isEmpty())
+        .toList();
+  }
+
+  /**
+   * Whether the node's WAL is known to end on that primary's history. Otherwise it could
+   * acknowledge commits that it does not hold.
+   */
+  public boolean canFollow(NodeId id, NodeId primary) {
+    Optional<Lineage> history =
+        view.observations(primary)
+            .report()
+            .flatMap(h ->
+                h.report().server() instanceof ObservedServer.Primary p
+                    ? Optional.of(p.lineage())
+                    : Optional.empty())
+            .or(() ->
+                view.state()
+                    .confirmed()
+                    .filter(e -> e.primary().equals(primary))
+                    .map(PrimaryEpoch::lineage));
+    return view.report(id)
+        .filter(r -> !view.hasVoidData(r))
+        .flatMap(this::walEnd)
+        .flatMap(end -> history.filter(h -> h.contains(end)))
+        .isPresent();
+  }
+
+  private Optional<Position> walEnd(AgentReport report) {
+    return switch (report.server()) {
+      case ObservedServer.Standby s ->
+          Optional.of(s.end()).filter(_ -> s.settled() || !s.isDetached());
+      // A primary that has crashed may have written more than it last reported.
+      case ObservedServer.Down down ->
+          down.end()
+              .or(() ->
+                  view.observations(report.node())
+                      .furthest()
+                      .filter(_ -> !report.memory().goal().mayLeavePrimaryRunning()));
+      case ObservedServer.Primary _,
+          ObservedServer.Unresponsive _,
+          ObservedServer.Absent _,
+          ObservedServer.Unusable _ ->
+          Optional.empty();
+    };
   }
 
   private List<NodeId> running() {
@@ -145,7 +249,7 @@ public record ReleasePreflight(ClusterView view) {
 
   /** Returns the command; empty if a check fails that {@code force} does not override. */
   public Optional<ReplicatedCommand> command(boolean force) {
-    return passes() || (force && view.state().hasHadPrimary())
+    return passes() || (force && view.state().hasHadPrimary() && rivals().isEmpty())
         ? Optional.of(new ReplicatedCommand.Release(primary()))
         : Optional.empty();
   }

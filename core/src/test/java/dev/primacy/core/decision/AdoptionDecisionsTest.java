@@ -302,7 +302,56 @@ final class AdoptionDecisionsTest {
     assertThat(goal("b")).isEqualTo(new Goal.Observe(true, true));
     assertThat(TopologyBuilder.of(cluster.view()).primary().orElseThrow().certain()).isFalse();
     cluster.sees("a", DOWN);
-    assertThat(goal("a")).isEqualTo(new Goal.Observe(false, true));
+    assertThat(goal("a")).as("its WAL may have diverged").isEqualTo(besideB(Optional.empty()));
+  }
+
+  private static Goal besideB(Optional<String> name) {
+    return new Goal.Observe(
+        false, true, Optional.of(new Goal.OtherPrimary(ClusterBuilder.address("b"), name)));
+  }
+
+  private void promoteBInAPause() {
+    cluster.paused();
+    obey("a b c");
+    cluster.sees("b", aPrimary().at("2:200").lineage("1:100 2").build());
+  }
+
+  @Test
+  void theOthersFollowAPrimaryThatWasPromotedByHand() {
+    promoteBInAPause();
+    String name = cluster.grant("c").applicationName();
+    cluster.sees(
+        "a", new ObservedServer.Down(false, Optional.of(aStandby().at("1:100").build().end())));
+    release();
+    assertThat(goal("a")).isEqualTo(besideB(Optional.of("a")));
+    assertThat(goal("c")).isEqualTo(besideB(Optional.of(name)));
+  }
+
+  @Test
+  void aStandbyThatIsAheadOfTheReleasedPrimaryFollowsNobody() {
+    promoteBInAPause();
+    cluster.silent("a", 5000).sees("c", aStandby().at("1:150").build());
+    assertThat(releasing().finding(node("a")))
+        .contains(ReleasePreflight.Finding.OLD_PRIMARY_SILENT);
+    assertThat(releasing().finding(node("c"))).contains(ReleasePreflight.Finding.CANNOT_FOLLOW);
+    cluster.apply(releasing().command(true).orElseThrow());
+    assertThat(goal("c")).isEqualTo(besideB(Optional.empty()));
+  }
+
+  @Test
+  void notEvenForceReleasesTwoPrimaries() {
+    promoteBInAPause();
+    assertThat(releasing().command(true)).isEmpty();
+  }
+
+  @Test
+  void aStoppedPrimaryStaysOneOnlyIfNoOtherCanHaveBeenPromoted() {
+    cluster.paused().sees("a", DOWN);
+    assertThat(releasing().primary()).contains(node("a"));
+    cluster.silent("b", 5000);
+    assertThat(releasing().primary()).isEmpty();
+    cluster.silent("b", 0).sees("b", aStandby().at("2:200").lineage("1:100 2").build());
+    assertThat(releasing().primary()).isEmpty();
   }
 
   @Test

@@ -243,7 +243,7 @@ public final class SteppedAgent {
           "promotes it to timeline %s with rule %d".formatted(timeline, number);
       case LocalEffect.LoadRule(long number, _) -> "loads rule " + number;
       case LocalEffect.TakeOver _ -> "takes over";
-      case LocalEffect.LetGo(boolean asPrimary) ->
+      case LocalEffect.LetGo(boolean asPrimary, _) ->
           asPrimary ? "lets go of a primary" : "lets go of a standby";
       case LocalEffect.WriteMarker(var epoch, _, _) -> "writes the marker of " + epoch;
       case LocalEffect.Rewind(var source, _) -> "rewinds to " + source;

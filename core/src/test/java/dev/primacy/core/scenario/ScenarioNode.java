@@ -165,7 +165,7 @@ final class ScenarioNode {
       case LocalEffect.Promote(var timeline, _, _, _) -> "promotes to timeline " + timeline;
       case LocalEffect.LoadRule(_, var rule) -> "loads " + rule;
       case LocalEffect.TakeOver _ -> "takes over";
-      case LocalEffect.LetGo(boolean asPrimary) ->
+      case LocalEffect.LetGo(boolean asPrimary, _) ->
           asPrimary ? "lets go of a primary" : "lets go of a standby";
       case LocalEffect.WriteMarker(var epoch, _, _) -> "writes marker " + epoch;
       case LocalEffect.Rewind(var source, _) -> "rewinds to " + source;

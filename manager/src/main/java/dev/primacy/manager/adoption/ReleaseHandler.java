@@ -5,6 +5,7 @@ import dev.primacy.api.v1.ReleaseRequest;
 import dev.primacy.api.v1.ReleaseResponse;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.events.LogLine;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.preflight.ReleasePreflight;
 import dev.primacy.core.preflight.ReleasePreflight.Obstacle;
@@ -12,6 +13,7 @@ import dev.primacy.manager.control.ReplicatedClusters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Handles requests to stop managing a cluster. */
 public record ReleaseHandler(ReplicatedClusters clusters) {
@@ -43,6 +45,14 @@ public record ReleaseHandler(ReplicatedClusters clusters) {
           "%1$s has no database yet, so nothing was released; to remove it: primacy cluster delete %1$s"
               .formatted(state.id()));
     }
+    if (!found.rivals().isEmpty()) {
+      return Refusal.of(
+          Refusal.Reason.NOT_READY,
+          "nothing was released, because %s could each take writes afterwards. Pause the cluster, stop all of them but one with pg_ctl stop, and repeat the command"
+              .formatted(
+                  LogLine.listOf(
+                      Stream.concat(found.primary().stream(), found.rivals().stream()).toList())));
+    }
     return Refusal.of(
         ReplicatedClusters.lackOfStandbys(found.view()),
         "nothing was released: %s. Nobody would repair that afterwards; to go on anyway, add --force"
@@ -60,6 +70,12 @@ public record ReleaseHandler(ReplicatedClusters clusters) {
                 case AGENT_SILENT ->
                     "the agent of %s is silent, and may start or stop its PostgreSQL until it hears a manager"
                         .formatted(id);
+                case OLD_PRIMARY_SILENT ->
+                    "the agent of the old primary %s is silent, so its PostgreSQL may run or start as a SECOND PRIMARY; start that agent first, or stop the server and create standby.signal in its data directory"
+                        .formatted(id);
+                case CANNOT_FOLLOW ->
+                    "%s does not stream from the primary, and may hold WAL that the primary lacks; it can start only as a standby, and may need pg_rewind"
+                        .formatted(id);
                 case DATA_UNKNOWN ->
                     "the agent of %s misses its data or its state file, so Primacy's settings and standby.signal stay in any data there"
                         .formatted(id);
@@ -67,6 +83,10 @@ public record ReleaseHandler(ReplicatedClusters clusters) {
                 case NOT_STREAMING -> id + " does not stream from the primary";
               })
           .ifPresent(problems::add);
+    }
+    if (found.primary().isEmpty() && found.view().state().hasHadPrimary()) {
+      problems.add(
+          "every server will start as a standby; make sure that no primary runs, then promote the node with the newest WAL: pg_ctl promote");
     }
     return problems;
   }

@@ -55,7 +55,7 @@ final class SimulatedEffectSteps {
           case Promote e -> promote(e).stream().map(this::patiently).toList();
           case LoadRule e -> loadRule(e.number(), SimulatedSyncStandbyNames.of(e.rule()));
           case LocalEffect.TakeOver e -> takeOver(e);
-          case LocalEffect.LetGo(boolean asPrimary) -> letGo(asPrimary);
+          case LocalEffect.LetGo(boolean asPrimary, _) -> letGo(asPrimary);
           case WriteMarker e -> writeMarker(e);
           case Rewind e -> rewind(e);
           case Clone e -> copy(e);
