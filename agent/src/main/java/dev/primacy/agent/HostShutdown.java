@@ -78,6 +78,7 @@ public final class HostShutdown {
           Goal.PrepareSwitchover _,
           Goal.StopPrimary _,
           Goal.PromiseOnly _,
+          Goal.CatchUp _,
           Goal.Detached _ ->
           report.memory().enrolled();
       case Goal.BeStandby _,

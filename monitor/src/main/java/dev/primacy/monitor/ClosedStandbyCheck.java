@@ -121,6 +121,7 @@ final class ClosedStandbyCheck {
         Optional.empty(),
         Lsn.ZERO, // unknown; among equals, any other node is preferred as the new primary
         Epoch.NONE,
+        false,
         false);
   }
 

@@ -11,6 +11,7 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.FailureText;
+import dev.primacy.postgres.ApplyDelay;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
@@ -308,7 +309,8 @@ public final class LocalFactsCollector implements AutoCloseable {
         observations.heardMillisAgo(),
         state.replayed(),
         replayedMarker(state.replayed()),
-        upstream.isPresent() && state.parkedAt().isPresent() && !state.streaming());
+        upstream.isPresent() && state.parkedAt().isPresent() && !state.streaming(),
+        state.settings().applyDelayMillis() > 0 || new ApplyDelay(instance).isSuspended());
   }
 
   private void noteDetails(ServerState state, ObservedServer server) {

@@ -153,7 +153,8 @@ public final class ServerObserver implements AutoCloseable {
         state.heardMillisAgo(),
         state.replayed(),
         Epoch.NONE,
-        upstream.isPresent() && state.parkedAt().isPresent() && !state.streaming());
+        upstream.isPresent() && state.parkedAt().isPresent() && !state.streaming(),
+        state.settings().applyDelayMillis() > 0);
   }
 
   private static Optional<ObservedServer.Upstream> upstream(

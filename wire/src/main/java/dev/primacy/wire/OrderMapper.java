@@ -74,6 +74,14 @@ public final class OrderMapper {
       case Goal.BePrimary primary -> builder.setBePrimary(write(primary));
       case Goal.BeStandby standby -> builder.setBeStandby(write(standby));
       case Goal.Detached _ -> builder.setDetached(Detached.getDefaultInstance());
+      case Goal.CatchUp(var source) -> {
+        var catchUp = builder.getCatchUpBuilder();
+        source.ifPresent(from ->
+            catchUp
+                .setSource(from.address())
+                .setEnd(ValueMapper.write(from.end()))
+                .setLineage(ValueMapper.write(from.lineage())));
+      }
       case Goal.PromiseOnly _ -> builder.setPromiseOnly(PromiseOnly.getDefaultInstance());
       case Goal.PrepareSwitchover(Goal.BePrimary primary, long checkpoint) ->
           builder.setPrepareSwitchover(
@@ -122,6 +130,16 @@ public final class OrderMapper {
       case BE_PRIMARY -> Optional.of(read(goal.getBePrimary()));
       case BE_STANDBY -> Optional.of(read(goal.getBeStandby()));
       case DETACHED -> Optional.of(new Goal.Detached());
+      case CATCH_UP ->
+          Optional.of(
+              new Goal.CatchUp(
+                  Optional.of(goal.getCatchUp())
+                      .filter(from -> from.hasSource())
+                      .map(from ->
+                          new Goal.CatchUp.Source(
+                              from.getSource(),
+                              ValueMapper.read(from.getEnd()),
+                              ValueMapper.read(from.getLineage())))));
       case PROMISE_ONLY -> Optional.of(new Goal.PromiseOnly());
       case PREPARE_SWITCHOVER ->
           Optional.of(
@@ -198,7 +216,8 @@ public final class OrderMapper {
         standby.getUpstream(),
         ValueMapper.read(standby.getSyncStandbyGrant()),
         new MaxWalEndToFollow(ValueMapper.read(standby.getFollowLimit().getLineage()), limit),
-        standby.hasPrimary() ? Optional.of(standby.getPrimary()) : Optional.empty());
+        standby.hasPrimary() ? Optional.of(standby.getPrimary()) : Optional.empty(),
+        standby.getUrgent());
   }
 
   private static BePrimary write(Goal.BePrimary primary) {
@@ -229,6 +248,7 @@ public final class OrderMapper {
         .setUpstream(standby.upstream())
         .setSyncStandbyGrant(ValueMapper.write(standby.grant()))
         .setFollowLimit(limit)
+        .setUrgent(standby.urgent())
         .build();
   }
 

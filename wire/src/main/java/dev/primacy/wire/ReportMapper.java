@@ -217,7 +217,8 @@ public final class ReportMapper {
             .setReceiving(standby.receiving())
             .setReplayed(standby.replayed().value())
             .setMarker(standby.marker().number())
-            .setLacksWal(standby.lacksWal());
+            .setLacksWal(standby.lacksWal())
+            .setDelayed(standby.delayed());
     standby.upstream().map(ReportMapper::upstream).ifPresent(builder::setUpstream);
     standby.heardMillisAgo().ifPresent(builder::setHeardMillisAgo);
     return builder.build();
@@ -233,7 +234,8 @@ public final class ReportMapper {
         standby.hasHeardMillisAgo() ? Optional.of(standby.getHeardMillisAgo()) : Optional.empty(),
         new Lsn(standby.getReplayed()),
         new Epoch(standby.getMarker()),
-        standby.getLacksWal());
+        standby.getLacksWal(),
+        standby.getDelayed());
   }
 
   private static Server.Primary primary(ObservedServer.Primary primary) {

@@ -58,8 +58,7 @@ public final class WriteGapEstimate {
                 .findFirst();
     Optional<Wait> fallback =
         view.state()
-            .policy()
-            .fallbackAfter(view.state().nodes().size() - 1)
+            .fallbackAfter()
             .map(limit ->
                 new Wait(
                     followed.map(Wait::node).orElse(candidate),
@@ -103,10 +102,13 @@ public final class WriteGapEstimate {
           // The agent ends a pause only when there is a new primary.
           Duration time =
               pace(node).getPaused() ? promoted.time().plus(replay.time()) : replay.time();
+          // An apply delay is suspended once commits have waited for `stuck`.
           // It is not known whether, and how fast, it would fetch the WAL that it lacks.
           boolean lacksWal = !FailoverReadiness.keepsUp(view, node);
           return new Wait(node, time, replay.unknown() || lacksWal)
-              .atLeast(Duration.ofMillis(pace(node).getDelayMillis()));
+              .atLeast(
+                  Duration.ofMillis(
+                      Math.min(pace(node).getDelayMillis(), view.times().stuck().toMillis())));
         })
         .orElse(replay);
   }

@@ -85,10 +85,16 @@ class RoundTripTest {
             "pg2:5432",
             grant,
             new MaxWalEndToFollow(LINEAGE, Optional.empty()),
-            Optional.of("pg1:5432")),
+            Optional.of("pg1:5432"),
+            true),
         new Goal.Detached(),
         new Goal.Paused(Goal.Paused.Serving.READS),
         new Goal.PromiseOnly(),
+        new Goal.CatchUp(Optional.empty()),
+        new Goal.CatchUp(
+            Optional.of(
+                new Goal.CatchUp.Source(
+                    "c:5432", new Position(Timeline.FIRST, new Lsn(90)), Lineage.FIRST))),
         new Goal.Observe(true, false),
         new Goal.Observe(
             false, true, Optional.of(new Goal.OtherPrimary("b:1", Optional.of("a_1")))),
@@ -137,6 +143,7 @@ class RoundTripTest {
             Optional.of(12L),
             Lsn.parse("0/5"),
             new Epoch(5),
+            true,
             true),
         new ObservedServer.Standby(
             END,
@@ -147,7 +154,8 @@ class RoundTripTest {
             Optional.empty(),
             Lsn.ZERO,
             Epoch.NONE,
-            false),
+            false,
+            true),
         new ObservedServer.Primary(
             LINEAGE,
             END.lsn(),

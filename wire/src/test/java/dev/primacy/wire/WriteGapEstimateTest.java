@@ -83,9 +83,9 @@ final class WriteGapEstimateTest {
   }
 
   @Test
-  void aDelayHoldsUpAFollowerButNoPromotion() {
+  void aDelayHoldsUpAFollowerUntilItIsSuspendedButNoPromotion() {
     standby("c", 1, DELAYED);
-    assertThat(said()).isEqualTo("to b, 40 s for c");
+    assertThat(said()).isEqualTo("to b, 10 s for c");
     cluster.promotion("c", PromotionPriority.PREFER);
     assertThat(said()).isEqualTo("to c, 0 s for nobody");
   }
@@ -108,6 +108,6 @@ final class WriteGapEstimateTest {
     standby("c", 1, DELAYED);
     assertThat(millisOfSwitchover()).isEqualTo(1_000);
     cluster.neverAcknowledges("a");
-    assertThat(millisOfSwitchover()).isEqualTo(41_000);
+    assertThat(millisOfSwitchover()).isEqualTo(11_000);
   }
 }

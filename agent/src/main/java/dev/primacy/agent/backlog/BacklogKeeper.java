@@ -94,7 +94,7 @@ public final class BacklogKeeper implements AutoCloseable {
     } else if (facts.server() instanceof ObservedServer.Standby standby) {
       Optional<Address> upstream =
           standby
-              .upstream()
+              .followed()
               .filter(_ -> standby.receiving())
               .flatMap(u -> Address.parse(u.primaryAddress()));
       begin(

@@ -91,6 +91,7 @@ record PatroniChecks(
   boolean mayServeReads() {
     return (report.memory().goal() instanceof Goal.BeStandby
             || report.memory().goal() instanceof Goal.Detached
+            || report.memory().goal() instanceof Goal.CatchUp
             || servesByRealRole()
             || isPausedWith(Goal.Paused.Serving.READS))
         && report.settings().reads();

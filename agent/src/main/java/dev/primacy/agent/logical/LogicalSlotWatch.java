@@ -134,7 +134,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
       seen = moves ? new Seen(incarnation, slots) : Seen.NOTHING;
       Optional<Upstream> upstream =
           ConnInfo.upstream(state.settings().primaryConninfo())
-              .filter(u -> Address.parse(u.address()).isPresent());
+              .filter(u -> Address.parse(u.address()).isPresent() && !u.isForCatchUp());
       boolean cascades = upstream.filter(Upstream::isStandby).isPresent();
       if (cascades) {
         configure(false, false); // PostgreSQL copies slots only from a primary

@@ -69,6 +69,7 @@ import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.monitor.LocalFactsCollector;
 import dev.primacy.monitor.WalEndFinder;
 import dev.primacy.os.Deadline;
+import dev.primacy.postgres.ApplyDelay;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.ServerStateLock;
@@ -129,6 +130,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private final ArchiverHandover handover;
   private final PausedStandbySignal standbySignal;
   private volatile Optional<Goal.Paused> pause = Optional.empty();
+  private volatile boolean suspendsApplyDelay;
   private Optional<WritePause> writePause = Optional.empty();
   private Optional<ShutdownSupervisor> shutdown = Optional.empty();
   private volatile long askedToStop; // an incarnation
@@ -310,6 +312,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
         case ObservedServer.Standby standby -> {
           cloneSlots.releaseIfDue(standby.end().lsn());
           settings.revertChanges(standby);
+          new ApplyDelay(instance).setSuspended(standby.delayed() && suspendsApplyDelay);
           replayUnblocker.unblockIfNeeded(standby);
           ipAddress.refreshIfDue();
           incompleteRecord.removeIfNeeded(standby);
@@ -319,6 +322,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
         case ObservedServer.Primary primary -> {
           cloneSlots.releaseIfDue(primary.flushed());
           settings.revertChanges(primary);
+          new ApplyDelay(instance).setSuspended(false);
           for (ServerState.Sender stale : collector.mayCountTwice()) {
             DurabilityRuleLoader.end(instance.session(), stale.pid());
           }
@@ -369,6 +373,9 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     }
     handover.noteGoal(goal);
     rebuilder.noteGoal(goal);
+    // A rewind brings the data up to date anyway.
+    suspendsApplyDelay =
+        goal.suspendsApplyDelay() || (goal instanceof Goal.Rebuild && lasting.acknowledges);
     pause = goal instanceof Goal.Paused paused ? Optional.of(paused) : Optional.empty();
   }
 
@@ -675,6 +682,10 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
                 handover.prepare();
               });
       case Detach _ -> new StandbyDetacher(instance, observations).run(deadline);
+      // It keeps its copies of the slots, which it needs as the next primary.
+      case Attach step when step.upstream().isForCatchUp() ->
+          new StandbyAttacher(instance, ipAddress, Optional.empty())
+              .run(step, observations, deadline);
       case Attach step ->
           (step.upstream().isStandby() && closedEnd().isEmpty()
                   ? new SynchronizedCopies(instance).remove(deadline)

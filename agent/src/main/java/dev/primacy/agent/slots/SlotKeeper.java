@@ -125,7 +125,7 @@ public final class SlotKeeper implements AutoCloseable {
       case ObservedServer.Primary _ ->
           roundsIn(new Situation(facts.incarnation(), true, Optional.empty(), paused)).asPrimary();
       case ObservedServer.Standby standby ->
-          roundsIn(new Situation(facts.incarnation(), false, standby.upstream(), paused))
+          roundsIn(new Situation(facts.incarnation(), false, standby.followed(), paused))
               .asStandby(standby);
       case ObservedServer.Unresponsive _ -> {}
       case ObservedServer.Down _, ObservedServer.Absent _, ObservedServer.Unusable _ -> {

@@ -78,7 +78,10 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
   /** The next node must not be restarted before commits can count on this one again. */
   private static boolean isBack(NodeStatus before, NodeStatus now) {
     boolean promoted = now.getRole() == Role.ROLE_PRIMARY && before.getRole() != Role.ROLE_PRIMARY;
+    // A delayed standby streams again only after its delay, or as soon as commits need it.
+    boolean delayed = now.getDetails().getReplayPace().getDelayMillis() > 0;
     return promoted
+        || delayed
         || (now.getState().equals("streaming")
             && (now.getSyncStandby() || !before.getSyncStandby()));
   }

@@ -10,6 +10,7 @@ import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.core.units.Amounts;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Explains to operators that commits hang, which standbys are missing, and what to do. */
 final class StalledCommitsText {
@@ -28,8 +29,23 @@ final class StalledCommitsText {
                 "writes have been waiting for %s: %s"
                     .formatted(Amounts.millis(wait.getMillis()), missing(cluster)),
                 "no acknowledged commit is lost, and reads continue; " + remedy(cluster)));
-    ZonesText.wayOut(cluster).ifPresent(lines::add);
+    ZonesText.wayOut(cluster).or(() -> wayOut(cluster)).ifPresent(lines::add);
     return lines;
+  }
+
+  /** A fallback helps only against standbys that are not connected. */
+  private static Optional<String> wayOut(ClusterStatus cluster) {
+    CommitWait wait = cluster.getCommitWait();
+    return Optional.of(
+            "to let writes continue with fewer copies of each commit: " + allowFallback(cluster))
+        .filter(_ ->
+            !wait.hasAsyncFallbackInMillis()
+                && wait.getMissingList().stream()
+                    .allMatch(m -> m.getAbsence() == Absence.ABSENCE_NOT_CONNECTED));
+  }
+
+  static String allowFallback(ClusterStatus cluster) {
+    return "primacy config set %s synchronous.fallback=10s".formatted(cluster.getName());
   }
 
   private static String missing(ClusterStatus cluster) {

@@ -107,8 +107,6 @@ final class TakeoverText {
       case FAILOVER_BLOCKER_NO_FENCE ->
           "commits wait for no standby, and nothing would fence it; " + fenceRemedy(cluster);
       case FAILOVER_BLOCKER_LOSS_ABOVE_LIMIT -> lossAboveLimit(cluster);
-      case FAILOVER_BLOCKER_EXCLUDED_NODE_AHEAD ->
-          "only a standby with promotion: must_not holds all WAL";
       case FAILOVER_BLOCKER_TOO_FEW_TO_ACKNOWLEDGE ->
           "too few standbys would be left to acknowledge the commits of a new primary; "
               + moreStandbys(cluster);
@@ -163,7 +161,9 @@ final class TakeoverText {
     }
     return "start or add a standby with acknowledge: true"
         + (cluster.getPolicy().getOtherZone() ? " in a further zone" : "")
-        + (cluster.getDurability().getRequired() > 1 ? ", or lower synchronous.standbys" : "");
+        + (cluster.getDurability().getRequired() > 1 ? ", or lower synchronous.standbys" : "")
+        + "; or let commits do without one: "
+        + StalledCommitsText.allowFallback(cluster);
   }
 
   static boolean isUnexpectedPrimary(NodeStatus node) {

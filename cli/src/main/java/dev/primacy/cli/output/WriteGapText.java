@@ -93,7 +93,7 @@ public final class WriteGapText {
     }
     if (pace.getDelayMillis() > 0) {
       return Optional.of(
-          "%s, and recovery_min_apply_delay keeps it from following a new primary for %s"
+          "%s, because recovery_min_apply_delay is %s"
               .formatted(has, Amounts.millis(pace.getDelayMillis())));
     }
     if (isStalled(pace)) {

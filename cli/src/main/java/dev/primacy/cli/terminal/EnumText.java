@@ -111,6 +111,11 @@ public final class EnumText {
       case STANDING_BEHIND -> "holds less WAL";
       case STANDING_FEWER_SLOTS -> "holds as much WAL, but could serve fewer replication slots";
       case STANDING_MORE_TO_REPLAY -> "holds as much WAL, but has more of it left to replay";
+      case STANDING_DELAYED -> "holds as much WAL, but has recovery_min_apply_delay";
+      case STANDING_WAL_SOURCE ->
+          "is less suitable, and sent the chosen node the WAL that it lacked";
+      case STANDING_LEFT_AHEAD ->
+          "holds more WAL, which no commit needs and which could not be fetched; it will be rewound";
       case STANDING_EXCLUDED -> "its settings forbid its promotion";
       case STANDING_REINSTATABLE -> "was primary and still runs";
       case STANDING_UNSPECIFIED, UNRECOGNIZED -> "unknown to this version of primacy";
@@ -180,8 +185,9 @@ public final class EnumText {
           "no standby is promoted, because more would be lost than the operator accepted, or"
               + " another node holds more";
       case NO_ACTION_REASON_ONLY_EXCLUDED_NODES_ARE_COMPLETE ->
-          "no standby is promoted, because the settings exclude all nodes that hold every"
-              + " acknowledged commit";
+          "no standby is promoted, because only nodes with promotion: must_not hold every acknowledged commit, and no other can fetch their WAL; remove that tag on one of them, then: primacy reload";
+      case NO_ACTION_REASON_CATCHING_UP ->
+          "the next primary first fetches the WAL that it lacks from another standby; if this lasts, its PostgreSQL log says why";
       case NO_ACTION_REASON_WAITING_FOR_OLD_PRIMARY ->
           "waiting for another node that holds more WAL, or can be a synchronous standby of the new primary";
       case NO_ACTION_REASON_PROMOTING -> "the chosen node is being promoted";

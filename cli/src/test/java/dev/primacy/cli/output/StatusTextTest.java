@@ -397,7 +397,9 @@ final class StatusTextTest {
         Answers.cluster().toBuilder()
             .setFailoverBlocker(FailoverBlocker.FAILOVER_BLOCKER_TOO_FEW_TO_ACKNOWLEDGE);
     cluster.getDurabilityBuilder().setRequired(2);
-    assertThat(TakeoverText.ofImpossible(cluster.build())).endsWith("lower synchronous.standbys");
+    assertThat(TakeoverText.ofImpossible(cluster.build()))
+        .contains("lower synchronous.standbys")
+        .endsWith("synchronous.fallback=10s");
     cluster.getNodesBuilder(2).setState("rebuilding");
     assertThat(TakeoverText.ofImpossible(cluster.build())).endsWith("wait until n3 streams");
     cluster.addPausesBuilder().setNode("n3");

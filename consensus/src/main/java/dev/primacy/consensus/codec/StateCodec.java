@@ -247,7 +247,8 @@ final class StateCodec {
             .setId(id.name())
             .setSettings(ValueMapper.write(node.settings()))
             .setEnrolled(node.registrationIndex())
-            .setEnrolmentIndex(node.enrolmentIndex());
+            .setEnrolmentIndex(node.enrolmentIndex())
+            .setJoined(node.joined());
     node.observed().map(AdoptionCodec::write).ifPresent(builder::setObserved);
     node.grant().ifPresent(grant -> builder.setSyncStandbyGrant(ValueMapper.write(grant)));
     node.rebuild()
@@ -281,9 +282,8 @@ final class StateCodec {
                     ApiEnums.REBUILD_REASON.read(node.getRebuild().getReason()),
                     node.getRebuild().getVoidsData()))
             : Optional.empty(),
-        node.hasObserved()
-            ? Optional.of(AdoptionCodec.read(node.getObserved()))
-            : Optional.empty());
+        node.hasObserved() ? Optional.of(AdoptionCodec.read(node.getObserved())) : Optional.empty(),
+        node.getJoined());
   }
 
   static StateProto.LoggedDurabilityRule write(LoggedDurabilityRule rule) {

@@ -200,11 +200,6 @@ public final class CandidateProof {
     return new CandidateProof(view, candidates, Assumed.LEASES_OVER).fences(reinstated).isPresent();
   }
 
-  /** Returns the same check for other candidates. */
-  CandidateProof among(List<FailoverCandidate> others) {
-    return new CandidateProof(view, others, assumed);
-  }
-
   CandidateProof withHostsOff() {
     return new CandidateProof(view, candidates, Assumed.LEASES_OVER_AND_HOSTS_OFF);
   }
@@ -236,7 +231,7 @@ public final class CandidateProof {
 
   /**
    * Whether the node's own agent confirms that its server can acknowledge nothing. The agent must
-   * have promised the newest epoch. The server must be dead, or a standby that receives no WAL.
+   * have promised the newest epoch. The server must be dead, or a standby that follows no primary.
    */
   private boolean isConfirmedDown(NodeId node) {
     Optional<AgentReport> report =
@@ -245,7 +240,7 @@ public final class CandidateProof {
         .map(r ->
             switch (r.server()) {
               case ObservedServer.Down(boolean attached, _) -> !attached;
-              case ObservedServer.Standby s -> s.isDetached();
+              case ObservedServer.Standby s -> s.isDetached() || s.isCatchingUp();
               case ObservedServer.Absent _,
                   ObservedServer.Unusable _,
                   ObservedServer.Unresponsive _,

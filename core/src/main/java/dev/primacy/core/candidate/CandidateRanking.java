@@ -1,123 +1,174 @@
 package dev.primacy.core.candidate;
 
-import static dev.primacy.core.safeguard.Safeguard.CHOOSE_HIGHEST_POSITION;
-
-import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.evidence.RankedCandidate;
 import dev.primacy.core.evidence.RankedCandidate.Standing;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.safeguard.Safeguards;
-import java.util.ArrayList;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.view.ClusterView;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
- * Ranks the failover candidates: first by how much of the cluster's WAL they hold, then by how
- * suitable they are.
+ * Ranks the failover candidates by how well they would serve as primary. Safety does not rest on
+ * this order: a node that lacks WAL must fetch it first ({@link PrimaryChoiceResult}).
  *
- * <p>Only a candidate that holds the most of the cluster's own WAL may be chosen. The evidence says
- * that the candidates together hold every acknowledged commit, so that candidate holds them all.
+ * <p>The first difference decides. The better node:
  *
- * <p>Ties are broken in this order: the preferred node; more WAL from a promotion by hand, because
- * other nodes may have acknowledged it; enough standbys in other zones, if commits must wait for
- * them; more usable slots, because no later switchover brings a lost one back; the operator's
- * promotion class; no tag {@code upstream}; the shorter replay backlog; the name. So every manager
- * computes the same ranking (I13).
+ * <ol>
+ *   <li>is the preferred one, such as the target of a switchover;
+ *   <li>holds all WAL, and more from a promotion by hand, which other nodes may have acknowledged;
+ *   <li>lacks at most 1 GB of WAL;
+ *   <li>has neither an apply delay nor {@code fsync = off};
+ *   <li>has enough other candidates to acknowledge its commits;
+ *   <li>has more usable slots, because no later switchover brings a lost one back;
+ *   <li>has at most 64 MB more to replay than the quickest;
+ *   <li>has the better tag {@code promotion}, and then no tag {@code upstream};
+ *   <li>holds more WAL, so that equal nodes need no catch-up;
+ *   <li>has less to replay, and last the earlier name, so that every manager agrees (I13).
+ * </ol>
  */
-public record CandidateRanking(Optional<FailoverCandidate> best, List<RankedCandidate> ranking) {
+public final class CandidateRanking {
+  private static final long LONGEST_FETCH_BYTES = 1L << 30;
+  // A standby replays this much in about a second.
+  private static final long SHORT_REPLAY_BYTES = 64L << 20;
+
+  private final ClusterView view;
+  private final List<FailoverCandidate> candidates;
+  private final FailoverCandidate highest;
+  private final List<FailoverCandidate> sorted;
 
   /**
-   * @param preferred the node that wins a tie, such as the target of a switchover
+   * @param candidates at least one
    */
-  public static CandidateRanking of(
-      ClusterState state,
-      List<FailoverCandidate> candidates,
-      Optional<NodeId> preferred,
-      Safeguards safeguards) {
-    Comparator<FailoverCandidate> completeness =
-        safeguards.isOn(CHOOSE_HIGHEST_POSITION)
-            ? Comparator.comparing(FailoverCandidate::common).reversed()
-            : Comparator.comparing(FailoverCandidate::common);
-    Comparator<FailoverCandidate> order =
-        completeness
-            .thenComparing(r -> preferred.filter(r.node()::equals).isEmpty())
-            .thenComparing(Comparator.comparing(FailoverCandidate::end).reversed())
-            .thenComparing(r -> lacksOtherZones(state, r.node(), candidates))
-            .thenComparing(Comparator.comparingInt(FailoverCandidate::failoverSlots).reversed())
-            .thenComparing(r -> promotion(state, r.node()))
-            .thenComparing(r -> state.hasUpstreamTag(r.node()))
-            .thenComparingLong(r -> r.end().lsn().bytesSince(r.replayed()))
-            .thenComparing(FailoverCandidate::node);
-    List<FailoverCandidate> sorted = candidates.stream().sorted(order).toList();
-    Optional<FailoverCandidate> best =
-        sorted.stream()
-            .filter(r -> r.common().equals(sorted.getFirst().common()))
-            .filter(r -> promotion(state, r.node()) != PromotionPriority.MUST_NOT)
-            .findFirst();
-    List<RankedCandidate> ranking = new ArrayList<>();
-    for (FailoverCandidate r : sorted) {
-      ranking.add(
-          new RankedCandidate(r.node(), r.end(), standing(state, r, best, sorted.getFirst())));
-    }
-    return new CandidateRanking(best, ranking);
+  public CandidateRanking(
+      ClusterView view, List<FailoverCandidate> candidates, Optional<NodeId> preferred) {
+    this.view = view;
+    this.candidates = candidates;
+    this.highest =
+        Collections.max(
+            candidates,
+            Comparator.comparing(FailoverCandidate::common).thenComparing(FailoverCandidate::end));
+    this.sorted = candidates.stream().sorted(order(preferred)).toList();
   }
 
-  /** Returns the candidates without those that hold more WAL than any that may be promoted. */
-  static List<FailoverCandidate> withoutExcludedAhead(
-      ClusterState state, List<FailoverCandidate> candidates) {
-    List<FailoverCandidate> promotable =
+  private Comparator<FailoverCandidate> order(Optional<NodeId> preferred) {
+    long quickest =
         candidates.stream()
-            .filter(r -> promotion(state, r.node()) != PromotionPriority.MUST_NOT)
-            .toList();
-    return candidates.stream()
-        .filter(r -> promotable.stream().anyMatch(p -> !p.common().isBefore(r.common())))
+            .filter(this::mayBePromoted)
+            .mapToLong(this::bytesToReplay)
+            .min()
+            .orElse(0);
+    return Comparator.comparing((FailoverCandidate c) -> !preferred.equals(Optional.of(c.node())))
+        .thenComparing(
+            c -> !highest.end().equals(highest.common()) && !c.end().equals(highest.end()))
+        .thenComparing(c -> bytesToFetch(c) > LONGEST_FETCH_BYTES)
+        .thenComparing(c -> view.isDelayed(c.node()) || view.lacksFsync(c.node()))
+        .thenComparing(this::lacksStandbys)
+        .thenComparingInt(c -> -c.failoverSlots())
+        .thenComparing(c -> bytesToReplay(c) - quickest > SHORT_REPLAY_BYTES)
+        .thenComparing(this::promotion)
+        .thenComparing(c -> view.state().hasUpstreamTag(c.node()))
+        .thenComparing(FailoverCandidate::common, Comparator.reverseOrder())
+        .thenComparingLong(FailoverCandidate::backlog)
+        .thenComparing(FailoverCandidate::node);
+  }
+
+  /** Returns the candidates whose tags allow a promotion, best first. */
+  List<FailoverCandidate> promotable() {
+    return sorted.stream().filter(this::mayBePromoted).toList();
+  }
+
+  /** Returns the best candidate that holds the most WAL or can fetch it, as it would be then. */
+  public Optional<FailoverCandidate> best() {
+    return promotable().stream()
+        .flatMap(c -> holdsMost(c) ? Stream.of(c) : sourcesFor(c).map(c::levelWith))
+        .findFirst();
+  }
+
+  /** Whether no other candidate holds more of the cluster's own WAL. */
+  boolean holdsMost(FailoverCandidate candidate) {
+    return candidate.common().equals(highest.common());
+  }
+
+  /** Returns the other candidates that hold the most WAL, and continue this one's history. */
+  Stream<FailoverCandidate> sourcesFor(FailoverCandidate candidate) {
+    return sorted.stream()
+        .filter(c -> !c.equals(candidate) && holdsMost(c) && candidate.isPrefixOf(c));
+  }
+
+  /**
+   * Returns all candidates for the log, the chosen one first, each with the reason for its place.
+   */
+  public List<RankedCandidate> explain(FailoverCandidate chosen) {
+    return sorted.stream()
+        .sorted(Comparator.comparing(c -> !c.node().equals(chosen.node())))
+        .map(c -> new RankedCandidate(c.node(), c.end(), standing(c, chosen)))
         .toList();
   }
 
-  private static boolean lacksOtherZones(
-      ClusterState state, NodeId node, List<FailoverCandidate> candidates) {
-    ZonePromise zones = new ZonePromise(state);
-    return zones.isMade()
-        && candidates.stream()
-                .filter(other -> zones.allows(node, other.node()))
-                .flatMap(other -> state.nodes().find(other.node()).stream())
-                .filter(other -> other.settings().acknowledge())
-                .count()
-            < state.policy().required();
-  }
-
-  private static Standing standing(
-      ClusterState state,
-      FailoverCandidate r,
-      Optional<FailoverCandidate> best,
-      FailoverCandidate highest) {
-    if (best.filter(r::equals).isPresent()) {
+  private Standing standing(FailoverCandidate other, FailoverCandidate chosen) {
+    if (other.node().equals(chosen.node())) {
       return Standing.CHOSEN;
     }
-    if (r.common().isBefore(highest.common())) {
-      return Standing.BEHIND;
+    if (!other.common().equals(chosen.common())) {
+      return other.common().isBefore(chosen.common()) ? Standing.BEHIND : Standing.LEFT_AHEAD;
     }
-    PromotionPriority priority = promotion(state, r.node());
-    if (priority == PromotionPriority.MUST_NOT) {
+    if (chosen.memory().goal() instanceof Goal.CatchUp(var source)
+        && source
+            .filter(s -> s.address().equals(settings(other).replicationAddress()))
+            .isPresent()) {
+      return Standing.WAL_SOURCE;
+    }
+    if (!mayBePromoted(other)) {
       return Standing.EXCLUDED;
     }
-    if (best.filter(b -> b.failoverSlots() > r.failoverSlots()).isPresent()) {
+    if (view.isDelayed(other.node()) && !view.isDelayed(chosen.node())) {
+      return Standing.DELAYED;
+    }
+    if (chosen.failoverSlots() > other.failoverSlots()) {
       return Standing.FEWER_SLOTS;
     }
-    return best.filter(b -> promotion(state, b.node()) == priority && b.backlog() < r.backlog())
-            .isPresent()
+    return promotion(other).compareTo(promotion(chosen)) <= 0 && chosen.backlog() < other.backlog()
         ? Standing.MORE_TO_REPLAY
         : Standing.EQUAL;
   }
 
-  private static PromotionPriority promotion(ClusterState state, NodeId node) {
-    return state
-        .nodes()
-        .find(node)
-        .map(n -> n.settings().promotion())
-        .orElse(PromotionPriority.NEUTRAL);
+  /** Whether writes would wait under this primary. Without zones, a fallback applies at once. */
+  private boolean lacksStandbys(FailoverCandidate primary) {
+    ZonePromise zones = new ZonePromise(view.state());
+    return (zones.isMade() || view.state().fallbackAfter().isEmpty())
+        && candidates.stream()
+                .map(FailoverCandidate::node)
+                .filter(node ->
+                    view.canAcknowledgeFor(primary.node(), node)
+                        && zones.allows(primary.node(), node))
+                .count()
+            < view.state().policy().required();
+  }
+
+  private long bytesToFetch(FailoverCandidate candidate) {
+    return Math.max(0, highest.common().lsn().bytesSince(candidate.common().lsn()));
+  }
+
+  private long bytesToReplay(FailoverCandidate candidate) {
+    return bytesToFetch(candidate) + candidate.backlog();
+  }
+
+  private boolean mayBePromoted(FailoverCandidate candidate) {
+    return promotion(candidate) != PromotionPriority.MUST_NOT;
+  }
+
+  private PromotionPriority promotion(FailoverCandidate candidate) {
+    return settings(candidate).promotion();
+  }
+
+  private NodeSettings settings(FailoverCandidate candidate) {
+    return view.state().nodes().find(candidate.node()).orElseThrow().settings();
   }
 }

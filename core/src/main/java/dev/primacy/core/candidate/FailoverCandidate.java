@@ -9,6 +9,7 @@ import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
@@ -37,7 +38,6 @@ public record FailoverCandidate(
     Lsn replayed,
     Epoch marker,
     AgentMemory memory,
-    boolean fsync,
     boolean runningPrimary,
     int failoverSlots) {
 
@@ -60,6 +60,28 @@ public record FailoverCandidate(
           .ifPresent(candidates::add);
     }
     return candidates;
+  }
+
+  /**
+   * Returns the nodes that were candidates, and now fetch WAL from another one. They count for
+   * planning that catch-up, and never as evidence for a choice.
+   */
+  static List<FailoverCandidate> catchingUp(ClusterView view, ChoosingPrimary begun) {
+    return view.state().nodes().ids().stream()
+        .flatMap(node -> view.report(node).stream())
+        .filter(r -> r.obeys(view.state().epoch(), begun.index()) && isCatchingUp(r))
+        .filter(r -> !view.hasVoidData(r) && !view.state().isOutOfService(r.node()))
+        .flatMap(r -> standby(view, r, false).stream())
+        .toList();
+  }
+
+  private static boolean isCatchingUp(AgentReport report) {
+    return report.server() instanceof ObservedServer.Standby s
+        && (s.isCatchingUp()
+            || (s.isDetached()
+                && !s.settled()
+                && report.memory().goal() instanceof Goal.CatchUp(var source)
+                && source.isPresent()));
   }
 
   /**
@@ -92,7 +114,6 @@ public record FailoverCandidate(
                 s.replayed(),
                 s.marker(),
                 report.memory(),
-                report.facts().fsync(),
                 false,
                 report.facts().failoverSlots().size()))
         : Optional.empty();
@@ -134,13 +155,12 @@ public record FailoverCandidate(
             position.lsn(),
             Epoch.NONE,
             report.memory(),
-            true,
             false,
             0));
   }
 
   /** Whether {@code other} holds all WAL that this node holds. */
-  boolean isPrefixOf(FailoverCandidate other) {
+  public boolean isPrefixOf(FailoverCandidate other) {
     return other.lineage.holds(other.end, end);
   }
 
@@ -165,7 +185,6 @@ public record FailoverCandidate(
         new Lsn(other.end.lsn().value() - backlog()),
         marker,
         memory,
-        fsync,
         runningPrimary,
         failoverSlots);
   }

@@ -49,7 +49,8 @@ public record OperatorEvidence(ClusterView view, Optional<ForcedFailover> reques
 
   /**
    * Returns the operator's acceptance of a loss. The named node must hold the most WAL of all
-   * candidates. As far as known now, it must not lack more than the operator accepted.
+   * candidates, or be able to fetch it. As far as known now, that WAL must not lack more than the
+   * operator accepted.
    */
   Optional<Completeness> loss(PrimaryEpoch primaryEpoch, List<FailoverCandidate> candidates) {
     Optional<FailoverCandidate> highest =
@@ -60,8 +61,9 @@ public record OperatorEvidence(ClusterView view, Optional<ForcedFailover> reques
     ForcedFailover given = request.get();
     return candidates.stream()
         .filter(r -> r.node().equals(given.to()))
-        .filter(r -> highest.filter(h -> !r.common().isBefore(h.common())).isPresent())
         .findFirst()
+        .flatMap(
+            r -> highest.map(h -> r.common().isBefore(h.common()) ? h : r).filter(r::isPrefixOf))
         .flatMap(r -> loss(primaryEpoch, given, given.accepted().get(), r));
   }
 

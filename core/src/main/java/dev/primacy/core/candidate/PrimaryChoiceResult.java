@@ -1,5 +1,6 @@
 package dev.primacy.core.candidate;
 
+import static dev.primacy.core.safeguard.Safeguard.CHOOSE_HIGHEST_POSITION;
 import static dev.primacy.core.safeguard.Safeguard.REINSTATE_ON_HIGHEST_TIMELINE;
 
 import dev.primacy.core.cluster.ClusterState;
@@ -18,9 +19,13 @@ import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The node that may become the next primary, or the reason why none can be chosen yet.
@@ -28,25 +33,51 @@ import java.util.Optional;
  * <p>The old primary is reinstated if it still runs unchanged and has promised the new epoch. A
  * false suspicion then costs no promotion. Otherwise the best candidate is promoted. An old primary
  * that was restarted as a standby is a candidate like any other.
+ *
+ * <p>The evidence says that the candidates together hold every acknowledged commit. So only one
+ * that holds the most WAL among them may be chosen. If the best candidate lacks WAL, it fetches
+ * that from another one first, and then detaches again (decision 0042).
  */
-public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason reason) {
+public record PrimaryChoiceResult(
+    Optional<PrimaryChoice> choice, NoActionReason reason, Optional<CatchUp> catchUp) {
+  /** The node that must fetch WAL before it can be chosen, and the candidate that has it. */
+  public record CatchUp(NodeId node, FailoverCandidate source) {}
+
+  private static PrimaryChoiceResult chosen(PrimaryChoice choice) {
+    return new PrimaryChoiceResult(
+        Optional.of(choice), NoActionReason.NOTHING_TO_DO, Optional.empty());
+  }
+
+  private static PrimaryChoiceResult waiting(NoActionReason reason) {
+    return new PrimaryChoiceResult(Optional.empty(), reason, Optional.empty());
+  }
+
+  private static PrimaryChoiceResult catchingUp(Optional<CatchUp> catchUp) {
+    return new PrimaryChoiceResult(Optional.empty(), NoActionReason.CATCHING_UP, catchUp);
+  }
 
   public static PrimaryChoiceResult of(
       ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> all) {
     List<FailoverCandidate> candidates = notPassedOver(view, begun, all);
     Optional<PrimaryChoice> reinstated =
         promisedPrimary(view, begun).flatMap(old -> reinstate(view, begun, candidates, old));
-    return reinstated.isPresent()
-        ? new PrimaryChoiceResult(reinstated, NoActionReason.NOTHING_TO_DO)
-        : promote(view, begun, candidates, new CandidateProof(view, candidates));
+    return reinstated
+        .map(PrimaryChoiceResult::chosen)
+        .orElseGet(() -> promote(view, begun, candidates));
   }
 
-  /** Returns the choice that fence commands would make possible. It is no evidence yet. */
-  public static Optional<PrimaryChoice> withHostsOff(
+  /** Returns the fences with which fence commands would let the failover go on; else none. */
+  public static List<FencingEvidence> fencesWithHostsOff(
       ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> all) {
     List<FailoverCandidate> candidates = notPassedOver(view, begun, all);
-    return promote(view, begun, candidates, new CandidateProof(view, candidates).withHostsOff())
-        .choice();
+    CandidateProof proof = new CandidateProof(view, candidates).withHostsOff();
+    return proof
+        .fences(Optional.empty())
+        .filter(_ ->
+            !candidates.isEmpty()
+                && proof.completeness().isPresent()
+                && rank(view, begun, candidates).best().isPresent())
+        .orElse(List.of());
   }
 
   private static List<FailoverCandidate> notPassedOver(
@@ -102,7 +133,6 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
                     p.flushed(),
                     p.marker(),
                     r.memory(),
-                    r.facts().fsync(),
                     true,
                     r.facts().failoverSlots().size()))
             : Optional.empty());
@@ -141,92 +171,125 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
   }
 
   private static PrimaryChoiceResult promote(
-      ClusterView view,
-      ChoosingPrimary begun,
-      List<FailoverCandidate> candidates,
-      CandidateProof proof) {
-    if (candidates.isEmpty()) {
-      return new PrimaryChoiceResult(Optional.empty(), NoActionReason.WAITING_FOR_CANDIDATES);
+      ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> detached) {
+    List<FailoverCandidate> all =
+        Stream.concat(detached.stream(), FailoverCandidate.catchingUp(view, begun).stream())
+            .distinct()
+            .toList();
+    if (all.isEmpty()) {
+      return waiting(NoActionReason.WAITING_FOR_CANDIDATES);
     }
-    Optional<List<FencingEvidence>> fences = proof.fences(Optional.empty());
-    Optional<List<Completeness>> completeness = proof.completeness();
-    if (fences.isEmpty()) {
-      return new PrimaryChoiceResult(
-          Optional.empty(),
+    CandidateProof proof = new CandidateProof(view, all);
+    if (proof.fences(Optional.empty()).isEmpty()) {
+      return waiting(
           proof.isWaitingForLease(Optional.empty())
               ? NoActionReason.WAITING_FOR_LEASE
               : NoActionReason.OLD_PRIMARY_NOT_FENCED);
     }
-    if (completeness.isEmpty()) {
+    if (proof.completeness().isEmpty()) {
       boolean accepted = begun.forced().flatMap(f -> f.accepted()).isPresent();
-      return new PrimaryChoiceResult(
-          Optional.empty(),
+      return waiting(
           accepted ? NoActionReason.LOSS_BEYOND_ACCEPTED : NoActionReason.CANDIDATES_INCOMPLETE);
     }
-    CandidateRanking ranking = rank(view, begun, candidates);
-    if (ranking.best().isEmpty()) {
-      return promoteWithoutExcluded(view, begun, candidates, proof);
-    }
-    PrimaryChoice choice =
-        choice(
-            view,
-            begun,
-            PrimaryEpoch.Origin.PROMOTED,
-            ranking.best().get(),
-            candidates,
-            fences.get(),
-            completeness.get(),
-            ranking.ranking());
-    return new PrimaryChoiceResult(Optional.of(choice), NoActionReason.NOTHING_TO_DO);
+    return promoteBest(view, begun, detached, all);
   }
 
   /**
-   * Leaves out the nodes that are ahead but must not be promoted. The others must prove fence and
-   * completeness alone, by a quorum: a loss that the policy or an operator accepts is no reason to
-   * discard commits that a running node holds. Those left out cannot follow, and are rewound.
+   * Goes down the ranking, to the first node that can be chosen or is catching up. If every
+   * catch-up is stalled, the best node keeps trying.
    */
-  private static PrimaryChoiceResult promoteWithoutExcluded(
+  private static PrimaryChoiceResult promoteBest(
       ClusterView view,
       ChoosingPrimary begun,
-      List<FailoverCandidate> candidates,
-      CandidateProof proof) {
-    List<FailoverCandidate> rest = CandidateRanking.withoutExcludedAhead(view.state(), candidates);
-    CandidateRanking ofRest = rank(view, begun, rest);
-    Optional<List<FencingEvidence>> fences = proof.among(rest).fences(Optional.empty());
-    Optional<List<Completeness>> completeness =
-        proof
-            .among(rest)
-            .completeness()
-            .filter(all -> all.stream().allMatch(Completeness.QuorumIntact.class::isInstance));
-    if (ofRest.best().isEmpty() || fences.isEmpty() || completeness.isEmpty()) {
-      return new PrimaryChoiceResult(
-          Optional.empty(), NoActionReason.ONLY_EXCLUDED_NODES_ARE_COMPLETE);
+      List<FailoverCandidate> detached,
+      List<FailoverCandidate> all) {
+    CandidateRanking ranking = rank(view, begun, all);
+    if (view.safeguards().isOff(CHOOSE_HIGHEST_POSITION)) {
+      return choose(
+          view,
+          begun,
+          Collections.min(all, Comparator.comparing(FailoverCandidate::common)),
+          detached,
+          ranking);
     }
-    List<RankedCandidate> ranking = new ArrayList<>(ofRest.ranking());
-    candidates.stream()
-        .filter(r -> !rest.contains(r))
-        .forEach(r ->
-            ranking.add(new RankedCandidate(r.node(), r.end(), RankedCandidate.Standing.EXCLUDED)));
-    PrimaryChoice choice =
-        choice(
-            view,
-            begun,
-            PrimaryEpoch.Origin.PROMOTED,
-            ofRest.best().get(),
-            rest,
-            fences.get(),
-            completeness.get(),
-            ranking);
-    return new PrimaryChoiceResult(Optional.of(choice), NoActionReason.NOTHING_TO_DO);
+    List<CatchUp> stalled = new ArrayList<>();
+    for (FailoverCandidate next : ranking.promotable()) {
+      Optional<CatchUp> catchUp =
+          ranking
+              .sourcesFor(next)
+              .filter(detached::contains)
+              .findFirst()
+              .map(source -> new CatchUp(next.node(), source));
+      boolean doesWithout =
+          !ranking.holdsMost(next)
+              && (catchUp.isEmpty() || isStalled(view, next, view.times().grace()))
+              && losesNothing(view, notAhead(all, next));
+      boolean hasEnough = ranking.holdsMost(next) || doesWithout;
+      if (hasEnough && detached.contains(next)) {
+        return choose(view, begun, next, notAhead(detached, next), ranking);
+      }
+      if ((hasEnough || catchUp.isPresent()) && !isStalled(view, next, view.times().stuck())) {
+        return catchingUp(catchUp.filter(_ -> !doesWithout));
+      }
+      catchUp.ifPresent(stalled::add);
+    }
+    return stalled.isEmpty()
+        ? waiting(NoActionReason.ONLY_EXCLUDED_NODES_ARE_COMPLETE)
+        : catchingUp(Optional.of(stalled.getFirst()));
   }
 
-  private static CandidateRanking rank(
+  private static boolean isStalled(ClusterView view, FailoverCandidate candidate, Duration limit) {
+    return view.progress(candidate.node()).catchUp().isStalledFor(limit, view.state().epoch());
+  }
+
+  /** Returns the candidates that may be evidence for the choice of {@code next}. */
+  private static List<FailoverCandidate> notAhead(
+      List<FailoverCandidate> candidates, FailoverCandidate next) {
+    return candidates.stream().filter(c -> !next.common().isBefore(c.common())).toList();
+  }
+
+  /**
+   * Whether a quorum of these candidates suffices. A loss that the policy or an operator accepts is
+   * no reason to discard commits that a running node holds.
+   */
+  private static boolean losesNothing(ClusterView view, List<FailoverCandidate> candidates) {
+    CandidateProof proof = new CandidateProof(view, candidates);
+    return proof.fences(Optional.empty()).isPresent()
+        && proof
+            .completeness()
+            .filter(all -> all.stream().allMatch(Completeness.QuorumIntact.class::isInstance))
+            .isPresent();
+  }
+
+  /** Waits if the evidence needs a node that has not detached from its catch-up yet. */
+  private static PrimaryChoiceResult choose(
+      ClusterView view,
+      ChoosingPrimary begun,
+      FailoverCandidate next,
+      List<FailoverCandidate> candidates,
+      CandidateRanking ranking) {
+    CandidateProof proof = new CandidateProof(view, candidates);
+    Optional<List<FencingEvidence>> fences = proof.fences(Optional.empty());
+    Optional<List<Completeness>> completeness = proof.completeness();
+    return fences.isEmpty() || completeness.isEmpty()
+        ? catchingUp(Optional.empty())
+        : chosen(
+            choice(
+                view,
+                begun,
+                PrimaryEpoch.Origin.PROMOTED,
+                next,
+                candidates,
+                fences.get(),
+                completeness.get(),
+                ranking.explain(next)));
+  }
+
+  /** Ranks at least one candidate for this failover. */
+  public static CandidateRanking rank(
       ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> candidates) {
-    return CandidateRanking.of(
-        view.state(),
-        candidates,
-        begun.preferred().or(() -> FailoverDelay.restarting(view, begun)),
-        view.safeguards());
+    return new CandidateRanking(
+        view, candidates, begun.preferred().or(() -> FailoverDelay.restarting(view, begun)));
   }
 
   private static PrimaryChoice choice(
@@ -258,14 +321,16 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
 
   /**
    * Returns the candidates that are to acknowledge the first commit of the chosen one. Those that
-   * should follow another standby do so only if too few of the rest have caught up.
+   * should follow another standby do so only if too few of the rest have caught up. A delayed
+   * standby could not connect in time.
    */
   public static List<NodeId> followers(
       ClusterView view, FailoverCandidate chosen, List<FailoverCandidate> candidates) {
     List<NodeId> able =
         candidates.stream()
             .filter(r -> !r.node().equals(chosen.node()))
-            .filter(r -> r.fsync() && mayAcknowledge(view, r.node()) && r.isPrefixOf(chosen))
+            .filter(r ->
+                view.canAcknowledge(r.node()) && !view.isDelayed(r.node()) && r.isPrefixOf(chosen))
             .map(FailoverCandidate::node)
             .toList();
     List<NodeId> caughtUp =
@@ -285,23 +350,21 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
 
   /**
    * Returns how many standbys must acknowledge a commit. This is W, or immediately fewer if the
-   * policy allows asynchronous commits. A switchover always keeps W: no node was lost, and the old
-   * primary is back in a moment.
+   * policy allows asynchronous commits. Planned work keeps the present W: no node was lost, and
+   * none that was missing comes back by it.
    */
   public static int required(ClusterState state, boolean planned, int followers) {
     Policy policy = state.policy();
-    if (state.isRestarting()) {
-      // A primary that had too few standbys before its restart has no more afterwards.
+    if (planned) {
       return Math.min(
           policy.required(), state.primaryEpochs().getLast().newestRule().rule().required());
     }
-    int standbys = state.nodes().size() - 1;
     // A standby in another zone may only be late. That promise ends after the whole fallback time.
     boolean fallsBack =
         policy.otherZone()
             ? new ZonePromise(state).hasFallenBack()
-            : policy.fallbackAfter(standbys).isPresent();
-    boolean mayDegrade = !planned && (fallsBack || awaitsFirstStandby(state));
+            : state.fallbackAfter().isPresent();
+    boolean mayDegrade = fallsBack || awaitsFirstStandby(state);
     return mayDegrade ? Math.min(policy.required(), followers) : policy.required();
   }
 
@@ -314,9 +377,5 @@ public record PrimaryChoiceResult(Optional<PrimaryChoice> choice, NoActionReason
         && state.primaryEpochs().stream()
             .flatMap(e -> e.rules().stream())
             .allMatch(r -> r.rule().isAsync());
-  }
-
-  public static boolean mayAcknowledge(ClusterView view, NodeId node) {
-    return view.state().nodes().find(node).filter(n -> n.settings().acknowledge()).isPresent();
   }
 }

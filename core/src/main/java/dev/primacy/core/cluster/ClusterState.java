@@ -160,6 +160,11 @@ public record ClusterState(
     return configuration.policy();
   }
 
+  /** How long commits wait for missing standbys; empty means for ever. */
+  public Optional<Duration> fallbackAfter() {
+    return policy().fallbackAfter(nodes.joinedStandbys());
+  }
+
   /**
    * The current epoch with its primary. Empty before the first primary, while the cluster is
    * observed, and from the beginning of an epoch until its primary is chosen.
@@ -647,11 +652,18 @@ public record ClusterState(
           c.observed()
               ? Optional.of(Node.Observed.UNTIL_ADOPTED)
               : nodes.find(c.node()).flatMap(Node::observed);
+      boolean joined = nodes.find(c.node()).filter(Node::joined).isPresent();
       nodes =
           nodes.with(
               c.node(),
               new Node(
-                  c.settings(), index, c.enrolmentIndex(), Optional.empty(), rebuild, observed));
+                  c.settings(),
+                  index,
+                  c.enrolmentIndex(),
+                  Optional.empty(),
+                  rebuild,
+                  observed,
+                  joined));
     }
 
     void updateSettings(ReplicatedCommand.UpdateSettings c) {
@@ -689,6 +701,7 @@ public record ClusterState(
 
     void bootstrapped(long id) {
       systemId = OptionalLong.of(id);
+      nodes = nodes.changed(primaryEpochs.getLast().primary(), Node::asJoined);
       operation = new Steady();
     }
 
@@ -844,6 +857,7 @@ public record ClusterState(
                       index, rule, ACTIVE, floor, before.policy().leaseFor(rule))),
               false));
       operation = new Promoting(choice, index);
+      nodes = nodes.changed(choice.candidate(), Node::asJoined);
       pauses = pauses.without(choice.candidate()); // it was not out of service yet
 
       replaceLastRecord(history.getLast().chosen(choice, losses));
@@ -970,6 +984,7 @@ public record ClusterState(
      */
     private void keepRunningPrimary(
         NodeId node, Lineage lineage, Lsn flushed, DurabilityRule rule) {
+      nodes = nodes.changed(node, Node::asJoined);
       Timeline timeline = lineage.current();
       lastTimeline = Math.max(lastTimeline, timeline.number());
       primaryEpochs.clear();

@@ -14,6 +14,7 @@ import java.util.OptionalLong;
  * @param grant its current right to count as a synchronous standby
  * @param rebuild the order to replace its data directory, until it gets a new grant
  * @param observed present while it has data that Primacy has neither made nor adopted
+ * @param joined whether it has ever had a grant, or been primary
  */
 public record Node(
     NodeSettings settings,
@@ -21,7 +22,8 @@ public record Node(
     long enrolmentIndex,
     Optional<SyncStandbyGrant> grant,
     Optional<Rebuild> rebuild,
-    Optional<Observed> observed) {
+    Optional<Observed> observed,
+    boolean joined) {
   /**
    * The mark of a node whose agent only observes, although the cluster is managed.
    *
@@ -42,11 +44,16 @@ public record Node(
   public record Rebuild(long order, RebuildReason reason, boolean voidsData) {}
 
   Node withSettings(NodeSettings next) {
-    return new Node(next, registrationIndex, enrolmentIndex, grant, rebuild, observed);
+    return new Node(next, registrationIndex, enrolmentIndex, grant, rebuild, observed, joined);
   }
 
   Node withGrant(Optional<SyncStandbyGrant> next) {
-    return new Node(settings, registrationIndex, enrolmentIndex, next, Optional.empty(), observed);
+    return new Node(
+        settings, registrationIndex, enrolmentIndex, next, Optional.empty(), observed, true);
+  }
+
+  Node asJoined() {
+    return new Node(settings, registrationIndex, enrolmentIndex, grant, rebuild, observed, true);
   }
 
   Node withoutGrant() {
@@ -56,7 +63,8 @@ public record Node(
         enrolmentIndex,
         Optional.empty(),
         rebuild.filter(Rebuild::voidsData),
-        observed);
+        observed,
+        joined);
   }
 
   Node withRebuild(Rebuild next) {
@@ -66,13 +74,20 @@ public record Node(
         enrolmentIndex,
         Optional.empty(),
         Optional.of(next),
-        Optional.empty());
+        Optional.empty(),
+        joined);
   }
 
   /** Returns this node without a grant and without an order to rebuild. */
   Node withObserved(Optional<Observed> next) {
     return new Node(
-        settings, registrationIndex, enrolmentIndex, Optional.empty(), Optional.empty(), next);
+        settings,
+        registrationIndex,
+        enrolmentIndex,
+        Optional.empty(),
+        Optional.empty(),
+        next,
+        joined);
   }
 
   public boolean isDiscarded() {

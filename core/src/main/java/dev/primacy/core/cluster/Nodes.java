@@ -36,6 +36,21 @@ public record Nodes(SortedMap<NodeId, Node> byId) implements Iterable<Map.Entry<
     return find(id).flatMap(Node::grant);
   }
 
+  /** Whether the node's tag {@code promotion} lets it become primary. */
+  public boolean mayBePromoted(NodeId id) {
+    return find(id)
+        .filter(node -> node.settings().promotion() != PromotionPriority.MUST_NOT)
+        .isPresent();
+  }
+
+  /**
+   * Counts the standbys for {@code synchronous.fallback=auto}. A new node counts once it has its
+   * first copy. Neither a tag nor a fault lowers this number, because that would weaken durability.
+   */
+  public int joinedStandbys() {
+    return (int) byId.values().stream().filter(Node::joined).count() - 1;
+  }
+
   /** The node's zone; empty if it has none. */
   public String zoneOf(NodeId id) {
     return find(id).map(node -> node.settings().zone()).orElse("");
@@ -62,7 +77,7 @@ public record Nodes(SortedMap<NodeId, Node> byId) implements Iterable<Map.Entry<
     return new Nodes(next);
   }
 
-  Nodes without(NodeId id) {
+  public Nodes without(NodeId id) {
     TreeMap<NodeId, Node> next = new TreeMap<>(byId);
     next.remove(id);
     return new Nodes(next);

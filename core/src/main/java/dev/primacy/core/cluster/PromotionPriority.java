@@ -1,8 +1,8 @@
 package dev.primacy.core.cluster;
 
 /**
- * How preferred a node is as primary, from best to worst. It only decides between candidates that
- * hold all acknowledged commits.
+ * How preferred a node is as primary, from best to worst. A node that lacks WAL fetches it before
+ * its promotion.
  */
 public enum PromotionPriority {
   PREFER,

@@ -1,6 +1,7 @@
 package dev.primacy.core.cluster;
 
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import java.util.Collection;
@@ -76,8 +77,15 @@ public record ZonePromise(ClusterState state) {
     if (!isMade() || !state.hasHadPrimary()) {
       return false;
     }
-    PrimaryEpoch last = state.primaryEpochs().getLast();
-    return mayFallBack() && !isKeptBy(last.primary(), last.newestRule().rule());
+    for (PrimaryEpoch epoch : state.primaryEpochs().reversed()) {
+      for (LoggedDurabilityRule logged : epoch.rules().reversed()) {
+        // A rule that waits for a first standby, as after a switchover, brings no promise back.
+        if (logged.rule().isAsync() || !logged.rule().syncStandbys().isEmpty()) {
+          return mayFallBack() && !isKeptBy(epoch.primary(), logged.rule());
+        }
+      }
+    }
+    return false;
   }
 
   /** Whether the promise is made, but ends when the other zones have been missing for some time. */

@@ -234,7 +234,7 @@ final class ManagerObservations {
     return report != null
         && (!report.memory().accepted().equals(order.stamp())
             || !report.memory().goal().getClass().equals(order.goal().getClass())
-            || (order.goal() instanceof Goal.BeStandby
+            || ((order.goal() instanceof Goal.BeStandby || order.goal() instanceof Goal.CatchUp)
                 && !report.memory().goal().equals(order.goal())));
   }
 

@@ -3,7 +3,6 @@ package dev.primacy.core.decision;
 import static dev.primacy.core.safeguard.Safeguard.BARRIER_BEFORE_ACTIVATION;
 import static dev.primacy.core.safeguard.Safeguard.RULE_NAMES_OTHER_ZONES;
 
-import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.ReplicatedCommand.ActivateRule;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
@@ -150,7 +149,7 @@ final class DurabilityRuleUpdater {
     TreeSet<SyncStandbyGrant> next = new TreeSet<>(current.syncStandbys());
     next.removeIf(this::isDead);
     // A standby with "acknowledge: false" is added again below, if writes would stop without it.
-    next.removeIf(a -> !PrimaryChoiceResult.mayAcknowledge(view, a.node()));
+    next.removeIf(a -> !view.canAcknowledge(a.node()));
     for (Node node : view.state().nodes().byId().values()) {
       node.grant().filter(a -> !next.contains(a) && mayEnter(a)).ifPresent(next::add);
     }
@@ -259,10 +258,9 @@ final class DurabilityRuleUpdater {
   }
 
   private boolean mayEnter(SyncStandbyGrant a) {
-    Optional<Node> node = view.state().nodes().find(a.node());
-    boolean wanted = node.filter(n -> n.settings().acknowledge()).isPresent();
+
     boolean durable = view.report(a.node()).filter(r -> r.facts().fsync()).isPresent();
-    return wanted && durable && !isDead(a) && isCaughtUp(a);
+    return view.canAcknowledge(a.node()) && durable && !isDead(a) && isCaughtUp(a);
   }
 
   private boolean isCaughtUp(SyncStandbyGrant a) {
@@ -308,7 +306,7 @@ final class DurabilityRuleUpdater {
 
   /** Whether fewer than W standbys have been connected for as long as the policy waits. */
   private boolean mayDegrade() {
-    Optional<Duration> limit = view.state().policy().fallbackAfter(view.state().nodes().size() - 1);
+    Optional<Duration> limit = view.state().fallbackAfter();
     return limit
         .flatMap(
             most -> view.shortSince().filter(since -> view.now().since(since).compareTo(most) >= 0))

@@ -36,6 +36,7 @@ import dev.primacy.core.view.NoActionReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Replaces a failed primary: watches it, detaches the standbys, chooses one, promotes it and
@@ -141,6 +142,9 @@ public final class Failover {
     if (isPreferredExpected(view, begun, choice)) {
       return new Hold(NoActionReason.WAITING_FOR_TARGET);
     }
+    if (isBetterChoiceExpected(view, begun, candidates, choice)) {
+      return new Hold(NoActionReason.WAITING_FOR_CANDIDATES);
+    }
     return new Commit(new Choose(view.state().epoch(), choice));
   }
 
@@ -164,10 +168,66 @@ public final class Failover {
             .filter(n -> !n.equals(choice.candidate()) && !choice.followers().contains(n))
             .filter(n -> !isStoppedForSwitchover(view, begun, n))
             .filter(n -> !view.state().isOutOfService(n))
+            .filter(n -> couldEndWait(view, choice.candidate(), n))
             .filter(n -> !UnfollowedPrimary.isPassedOver(view, begun, n))
             .flatMap(n -> view.report(n).stream())
             .anyMatch(r -> mayBecomeCandidate(view, begun, r) && r.facts().trouble().isEmpty());
     return othersMayCome && !view.operationLasts(view.times().patience());
+  }
+
+  /** Whether the other node could acknowledge the commits of the chosen one, or the reverse. */
+  private static boolean couldEndWait(ClusterView view, NodeId chosen, NodeId other) {
+    return !view.isDelayed(other)
+        && (view.canAcknowledgeFor(chosen, other)
+            || (view.state().nodes().mayBePromoted(other)
+                && view.canAcknowledgeFor(other, chosen)
+                && !view.operationLasts(view.times().grace())));
+  }
+
+  /**
+   * Whether a node is about to become a candidate that would change the choice, or that may hold
+   * commits which the choice would lose. Otherwise the quickest agent would win, whatever the tags
+   * say.
+   */
+  private static boolean isBetterChoiceExpected(
+      ClusterView view,
+      ChoosingPrimary begun,
+      List<FailoverCandidate> candidates,
+      PrimaryChoice choice) {
+    // The promotion of a delayed standby takes long and ends its purpose, so a start is worth the
+    // wait.
+    boolean isLastResort = view.isDelayed(choice.candidate());
+    if (choice.origin() != PrimaryEpoch.Origin.PROMOTED
+        || begun.isPlanned()
+        || view.operationLasts(isLastResort ? view.times().stuck() : view.times().grace())) {
+      return false;
+    }
+    List<NodeId> coming =
+        view.state().nodes().ids().stream()
+            .flatMap(node -> view.report(node).stream())
+            .filter(r ->
+                mayBecomeCandidate(view, begun, r)
+                    && r.facts().trouble().isEmpty()
+                    && !view.state().isOutOfService(r.node()))
+            .map(AgentReport::node)
+            .toList();
+    if (isLastResort && coming.stream().anyMatch(view.state().nodes()::mayBePromoted)) {
+      return true;
+    }
+    List<FailoverCandidate> standbys =
+        FailoverCandidate.potential(view).stream()
+            .filter(c -> coming.contains(c.node()) && view.runningStandby(c.node()).isPresent())
+            .toList();
+    if (standbys.isEmpty()) {
+      return false;
+    }
+    List<FailoverCandidate> all = Stream.concat(candidates.stream(), standbys.stream()).toList();
+    return choice.completeness().stream().anyMatch(Completeness::mayLoseCommits)
+        || PrimaryChoiceResult.rank(view, begun, all)
+            .best()
+            .filter(best ->
+                !best.node().equals(choice.candidate()) || !best.end().equals(choice.position()))
+            .isPresent();
   }
 
   /**

@@ -35,8 +35,7 @@ public final class HostFencing {
         != NoActionReason.OLD_PRIMARY_NOT_FENCED) {
       return List.of();
     }
-    return PrimaryChoiceResult.withHostsOff(view, begun, candidates).stream()
-        .flatMap(choice -> choice.fences().stream())
+    return PrimaryChoiceResult.fencesWithHostsOff(view, begun, candidates).stream()
         .filter(FencingEvidence.HostOff.class::isInstance)
         .map(FencingEvidence::primary)
         .distinct()

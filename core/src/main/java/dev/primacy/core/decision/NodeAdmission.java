@@ -12,7 +12,6 @@ import dev.primacy.core.cluster.ReplicatedCommand.MeasureLoss;
 import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
 import dev.primacy.core.cluster.ReplicatedCommand.Register;
 import dev.primacy.core.cluster.ReplicatedCommand.UpdateSettings;
-import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.durability.PrimaryEpoch;
@@ -245,18 +244,15 @@ public final class NodeAdmission {
         view.state().nodes().byId().entrySet().stream()
             .filter(e -> e.getValue().grant().isPresent())
             .filter(e -> mayEndWait(view, e.getKey()))
-            .filter(e -> e.getValue().settings().acknowledge())
-            .filter(e -> !view.state().isOutOfService(e.getKey()))
             .filter(e -> view.report(e.getKey()).filter(r -> r.facts().fsync()).isPresent())
             .filter(e -> !needsCopy(view, e.getKey()))
             .count();
     return admitted >= view.state().primaryEpochs().getLast().newestRule().rule().required();
   }
 
-  /** Whether the node's zone lets it acknowledge the commits that wait for the last primary. */
+  /** Whether the node could acknowledge the commits that wait for the last primary. */
   static boolean mayEndWait(ClusterView view, NodeId id) {
-    return new ZonePromise(view.state())
-        .allowsNow(view.state().primaryEpochs().getLast().primary(), id);
+    return view.canAcknowledgeFor(view.state().primaryEpochs().getLast().primary(), id);
   }
 
   /**
@@ -307,7 +303,7 @@ public final class NodeAdmission {
                     .rebuild()
                     .filter(r -> r.reason() == RebuildReason.DIVERGED)
                     .isPresent())
-            .filter(e -> !view.state().isOutOfService(e.getKey()))
+            .filter(e -> mayEndWait(view, e.getKey()))
             .anyMatch(e -> view.report(e.getKey()).isPresent());
   }
 

@@ -30,6 +30,7 @@ import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.AdoptionPreflight;
 import dev.primacy.core.preflight.ReleasePreflight;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.wal.MaxWalEndToFollow;
 import java.util.Comparator;
 import java.util.List;
@@ -229,6 +230,9 @@ public final class NodeGoals {
         PrimaryChoiceResult.reinstatable(view).stream()
             .filter(r -> r.primary().equals(id))
             .findFirst();
+    if (report.server() instanceof ObservedServer.Standby && !view.hasVoidData(report)) {
+      return candidate(view, begun, id);
+    }
     if (old.isEmpty() || view.hasVoidData(report)) {
       return new Goal.Detached();
     }
@@ -243,7 +247,8 @@ public final class NodeGoals {
       // It was started because it is needed, and recovers. That may take long after a crash.
       case ObservedServer.Unresponsive _
           when !isPassedOver
-              && report.memory().goal() instanceof Goal.Detached
+              && (report.memory().goal() instanceof Goal.Detached
+                  || report.memory().goal() instanceof Goal.CatchUp)
               && report.obeys(view.state().epoch(), begun.index()) ->
           new Goal.Detached();
       case ObservedServer.Primary _, ObservedServer.Unresponsive _ -> new Goal.Stopped();
@@ -252,6 +257,39 @@ public final class NodeGoals {
       case ObservedServer.Standby _, ObservedServer.Absent _, ObservedServer.Unusable _ ->
           new Goal.Detached();
     };
+  }
+
+  private static Goal candidate(ClusterView view, ChoosingPrimary begun, NodeId id) {
+    PrimaryChoiceResult result =
+        PrimaryChoiceResult.of(view, begun, FailoverCandidate.of(view, begun));
+    Optional<Goal.CatchUp.Source> source =
+        result
+            .catchUp()
+            .filter(catchUp -> catchUp.node().equals(id))
+            .map(PrimaryChoiceResult.CatchUp::source)
+            .map(from ->
+                new Goal.CatchUp.Source(
+                    view.state()
+                        .nodes()
+                        .find(from.node())
+                        .orElseThrow()
+                        .settings()
+                        .replicationAddress(),
+                    from.end(),
+                    from.lineage()));
+    boolean goesOn =
+        result.reason() == NoActionReason.CATCHING_UP
+            || result.reason() == NoActionReason.WAITING_FOR_LEASE;
+    return source.isPresent() || (!goesOn && DelayedStandbys.isNeededAsCandidate(view, id))
+        ? new Goal.CatchUp(source)
+        : new Goal.Detached();
+  }
+
+  /** A standby gets a grant only when the end of its WAL is known. */
+  private static Goal withoutGrant(ClusterView view, NodeId id) {
+    return DelayedStandbys.isNeededForCommits(view, id)
+        ? new Goal.CatchUp(Optional.empty())
+        : new Goal.Detached();
   }
 
   /**
@@ -292,6 +330,9 @@ public final class NodeGoals {
     }
     PrimaryChoiceResult result =
         PrimaryChoiceResult.of(view, begun, FailoverCandidate.of(view, begun));
+    if (result.reason() == NoActionReason.CATCHING_UP) {
+      return view.operationLasts(view.times().grace());
+    }
     boolean enough = result.choice().filter(c -> c.followers().size() >= c.required()).isPresent();
     boolean othersAreCandidates =
         view.state().nodes().ids().stream()
@@ -336,7 +377,7 @@ public final class NodeGoals {
             && !isStandby(view, id)
             && !view.operationLasts(view.times().grace())
         ? new Goal.Stopped()
-        : new Goal.Detached();
+        : withoutGrant(view, id);
   }
 
   private static boolean isStandby(ClusterView view, NodeId id) {
@@ -352,7 +393,7 @@ public final class NodeGoals {
     if (node.rebuild().isPresent()) {
       return rebuild(view, id, node.rebuild().get(), false);
     }
-    return node.grant().isPresent() ? beStandby(view, node.grant().get()) : new Goal.Detached();
+    return node.grant().isPresent() ? beStandby(view, node.grant().get()) : withoutGrant(view, id);
   }
 
   private static Goal rebuild(
@@ -443,7 +484,8 @@ public final class NodeGoals {
         standby.orElse(primary),
         grant,
         followLimit(state).orElseThrow(),
-        standby.map(_ -> primary));
+        standby.map(_ -> primary),
+        DelayedStandbys.isNeededForCommits(view, grant.node()));
   }
 
   /**

@@ -1,6 +1,5 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.ZonePromise;
@@ -77,7 +76,7 @@ public record Upstreams(ClusterView view) {
     boolean inRightZone = zones.allows(last.primary(), id);
     boolean weakened =
         last.newestRule().rule().required() < required || (inRightZone && zones.hasFallenBack());
-    return PrimaryChoiceResult.mayAcknowledge(view, id)
+    return view.canAcknowledge(id)
         && (inRightZone || zones.mayFallBack())
         && (waits
             || (inRightZone && view.operationLasts(view.times().stuck()) && usable(last) < required)
@@ -95,7 +94,7 @@ public record Upstreams(ClusterView view) {
     ZonePromise zones = new ZonePromise(view.state());
     return view.state().nodes().ids().stream()
         .filter(id -> view.state().hasUpstreamTag(id) && !last.newestRule().rule().names(id))
-        .filter(id -> PrimaryChoiceResult.mayAcknowledge(view, id))
+        .filter(id -> view.canAcknowledge(id))
         .filter(id -> view.runningStandby(id).isPresent() && !isUnfit(id))
         .sorted(Comparator.comparing(id -> !zones.allows(last.primary(), id)))
         .limit(view.state().policy().required())
@@ -111,7 +110,7 @@ public record Upstreams(ClusterView view) {
         .allowed(last.primary(), view.state().nodes().ids()).stream()
             .filter(id -> !id.equals(last.primary()))
             .filter(id -> !view.state().hasUpstreamTag(id) || last.newestRule().rule().names(id))
-            .filter(id -> PrimaryChoiceResult.mayAcknowledge(view, id))
+            .filter(id -> view.canAcknowledge(id))
             .filter(id -> !view.observations(id).isSilentFor(view.now(), view.times().stuck()))
             .count();
   }
@@ -121,7 +120,7 @@ public record Upstreams(ClusterView view) {
     return new ZonePromise(view.state())
         .allowed(primary, view.state().nodes().ids()).stream()
             .filter(id -> !view.state().hasUpstreamTag(id) && !view.state().pauses().names(id))
-            .filter(id -> PrimaryChoiceResult.mayAcknowledge(view, id) && isAttached(id))
+            .filter(id -> view.canAcknowledge(id) && isAttached(id))
             .count();
   }
 

@@ -195,6 +195,11 @@ public final class NodeEvents {
       case LocalEffect.Checkpoint _ ->
           Optional.of(info(node + " writes a checkpoint, so that it can stop quickly"));
       case LocalEffect.Detach _ -> Optional.of(info(node + " stops receiving WAL"));
+      case LocalEffect.Attach attach when attach.upstream().isForCatchUp() ->
+          Optional.of(
+              info(
+                  "%s is to become primary, and first fetches the WAL that it lacks from the standby at %s"
+                      .formatted(node, attach.upstream().address())));
       case LocalEffect.Attach attach ->
           Optional.of(
               info(

@@ -21,6 +21,12 @@ public record RankedCandidate(NodeId node, Position position, Standing standing)
     /** It holds as much WAL as the chosen node, but has more of it left to replay. */
     MORE_TO_REPLAY,
     /** It holds as much WAL as the chosen node, but fewer usable replication slots. */
-    FEWER_SLOTS
+    FEWER_SLOTS,
+    /** It has {@code recovery_min_apply_delay}, and the chosen node has not. */
+    DELAYED,
+    /** It held more WAL, which the chosen node has fetched from it. */
+    WAL_SOURCE,
+    /** It holds more WAL, which no commit needs and the chosen node could not fetch. */
+    LEFT_AHEAD
   }
 }

@@ -64,6 +64,7 @@ final class IsolationTimer {
           Goal.Bootstrap _,
           Goal.BeStandby _,
           Goal.Detached _,
+          Goal.CatchUp _,
           Goal.StopPrimary _,
           Goal.Stopped _,
           Goal.Paused _,

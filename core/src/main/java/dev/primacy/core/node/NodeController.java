@@ -269,6 +269,7 @@ public final class NodeController {
       case Goal.StopPrimary _ -> PrimarySteps.stopPrimary(now);
       case Goal.BeStandby beStandby -> StandbySteps.beStandby(beStandby, now);
       case Goal.Detached _ -> StandbySteps.detached(now);
+      case Goal.CatchUp catchUp -> StandbySteps.catchUp(catchUp, now);
       case Goal.Paused _ -> new Rest(Why.PAUSED);
       case Goal.Observe observe -> AdoptionSteps.observe(observe, now);
       case Goal.Adopt adopt -> AdoptionSteps.adopt(adopt, now);

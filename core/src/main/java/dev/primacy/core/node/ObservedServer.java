@@ -92,6 +92,7 @@ public sealed interface ObservedServer {
    * @param marker the newest epoch in {@code primacy.epoch} that the server has replayed
    * @param lacksWal whether it has replayed all its WAL and gets none from its upstream; it may
    *     only be connecting
+   * @param delayed whether its operator has set {@code recovery_min_apply_delay}
    */
   record Standby(
       Position end,
@@ -102,7 +103,8 @@ public sealed interface ObservedServer {
       Optional<Long> heardMillisAgo,
       Lsn replayed,
       Epoch marker,
-      boolean lacksWal)
+      boolean lacksWal,
+      boolean delayed)
       implements ObservedServer {
 
     /** How many bytes of WAL the server has received and not replayed yet. */
@@ -120,9 +122,28 @@ public sealed interface ObservedServer {
       return upstream.filter(Upstream::isStandby).isPresent();
     }
 
+    /** Whether it fetches WAL from a failover candidate: see {@link Goal.CatchUp}. */
+    public boolean isCatchingUp() {
+      return upstream.filter(Upstream::isForCatchUp).isPresent();
+    }
+
+    /** The upstream through which it follows a primary; empty during a catch-up. */
+    public Optional<Upstream> followed() {
+      return upstream.filter(source -> !source.isForCatchUp());
+    }
+
     Standby timeless() {
       return new Standby(
-          end, lineage, settled, upstream, receiving, Optional.empty(), replayed, marker, lacksWal);
+          end,
+          lineage,
+          settled,
+          upstream,
+          receiving,
+          Optional.empty(),
+          replayed,
+          marker,
+          lacksWal,
+          delayed);
     }
   }
 
@@ -194,12 +215,24 @@ public sealed interface ObservedServer {
     /** The standby gets its WAL from wherever {@code restore_command} finds it. */
     public static final Upstream ARCHIVE = new Upstream("restore_command", "");
 
+    // No grant has this name, because it does not end in a number.
+    private static final String CATCH_UP = "primacy_catch_up";
+
     public Upstream(String address, String applicationName) {
       this(address, applicationName, Optional.empty());
     }
 
     public static Upstream of(Goal.BeStandby goal) {
       return new Upstream(goal.upstream(), goal.grant().applicationName(), goal.primary());
+    }
+
+    /** A failover candidate as the source. No primary runs then, so it stands in for one. */
+    public static Upstream forCatchUp(String address) {
+      return new Upstream(address, CATCH_UP, Optional.of(address));
+    }
+
+    public boolean isForCatchUp() {
+      return applicationName.equals(CATCH_UP);
     }
 
     public boolean isStandby() {

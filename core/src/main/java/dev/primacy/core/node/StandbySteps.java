@@ -19,6 +19,7 @@ import dev.primacy.core.node.ObservedServer.Standby;
 import dev.primacy.core.node.ObservedServer.Unresponsive;
 import dev.primacy.core.node.ObservedServer.Unusable;
 import dev.primacy.core.order.Goal;
+import java.util.Optional;
 
 /** Decides the next step of a node that is to become a standby, to be stopped or to be rebuilt. */
 final class StandbySteps {
@@ -59,6 +60,30 @@ final class StandbySteps {
     return context.memory().token() == token
         ? new Do(new Attach(wanted, token, goal.followLimit().lineage()))
         : new Remember(context.memory().withNextToken(context.facts().token(), token));
+  }
+
+  /** Streams from the source until the standby holds all its WAL, and then detaches again. */
+  static NodeControllerResult catchUp(Goal.CatchUp goal, StepContext context) {
+    if (goal.source().isEmpty() || !(context.server() instanceof Standby standby)) {
+      return detached(context);
+    }
+    Goal.CatchUp.Source source = goal.source().get();
+    if (standby.lineage().holds(standby.end(), source.end())) {
+      return detached(context);
+    }
+    ObservedServer.Upstream wanted = ObservedServer.Upstream.forCatchUp(source.address());
+    if (standby.upstream().equals(Optional.of(wanted))) {
+      return new Rest(Why.REPLAYING);
+    }
+    if (!standby.isDetached() || !standby.settled()) {
+      return detached(context);
+    }
+    if (!context.proven()) {
+      return new Rest(Why.LEADER_UNPROVEN);
+    }
+    return source.lineage().contains(standby.end())
+        ? new Do(new Attach(wanted, context.facts().token().orElse(0), source.lineage()))
+        : new Rest(Why.DIVERGED);
   }
 
   static NodeControllerResult detached(StepContext context) {

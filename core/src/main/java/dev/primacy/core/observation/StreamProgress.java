@@ -20,6 +20,7 @@ import java.util.Optional;
  * @param stalledSince since when it has asked for WAL in vain; empty if it does not
  * @param primaryEnd where the primary's WAL was known to end when the last report arrived
  * @param fallbacks how often in succession it had to leave a standby for the primary
+ * @param catchUp how its last catch-up has advanced
  */
 public record StreamProgress(
     Optional<Upstream> ordered,
@@ -29,11 +30,20 @@ public record StreamProgress(
     Lsn end,
     Lsn primaryEnd,
     MonoTime reportedAt,
-    int fallbacks) {
+    int fallbacks,
+    CatchUpProgress catchUp) {
 
   public static StreamProgress unknown(MonoTime now) {
     return new StreamProgress(
-        Optional.empty(), now, Optional.empty(), Optional.empty(), Lsn.ZERO, Lsn.ZERO, now, 0);
+        Optional.empty(),
+        now,
+        Optional.empty(),
+        Optional.empty(),
+        Lsn.ZERO,
+        Lsn.ZERO,
+        now,
+        0,
+        CatchUpProgress.NONE);
   }
 
   public StreamProgress after(AgentReport report, Lsn primaryAt, Policy policy, MonoTime now) {
@@ -58,7 +68,8 @@ public record StreamProgress(
         report.server() instanceof Standby standby ? standby.end().lsn() : end,
         primaryAt,
         now,
-        fallbacksAfter(goal, policy.budget().calm(), now));
+        fallbacksAfter(goal, policy.budget().calm(), now),
+        catchUp.after(report, now.since(reportedAt)));
   }
 
   private Optional<MonoTime> stalledAfter(ObservedServer server, Lsn primaryAt, MonoTime now) {

@@ -5,6 +5,7 @@ import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.MaxWalEndToFollow;
 import dev.primacy.core.wal.OrderedTimeline;
 import dev.primacy.core.wal.Position;
@@ -28,6 +29,7 @@ public sealed interface Goal {
           Bootstrap _,
           BeStandby _,
           Detached _,
+          CatchUp _,
           PromiseOnly _,
           StopPrimary _,
           Stopped _,
@@ -44,8 +46,21 @@ public sealed interface Goal {
     return switch (this) {
       case BePrimary _, PrepareSwitchover _, PromiseOnly _, StopPrimary _, Stopped _ -> true;
       case Paused(var serving) -> serving == Paused.Serving.WRITES;
-      case Enrol _, Observe _, Adopt _, Bootstrap _, BeStandby _, Detached _, Rebuild _ -> false;
+      case Enrol _,
+          Observe _,
+          Adopt _,
+          Bootstrap _,
+          BeStandby _,
+          Detached _,
+          CatchUp _,
+          Rebuild _ ->
+          false;
     };
+  }
+
+  /** Whether writes wait for this standby, so that it must replay in spite of its apply delay. */
+  default boolean suspendsApplyDelay() {
+    return this instanceof CatchUp || (this instanceof BeStandby standby && standby.urgent());
   }
 
   /** Whether the server is not under Primacy's control. */
@@ -139,15 +154,17 @@ public sealed interface Goal {
    *
    * @param upstream {@code host:port}
    * @param primary the primary's {@code host:port}, if {@code upstream} is a standby
+   * @param urgent whether commits wait for this standby, which its apply delay keeps from streaming
    */
   record BeStandby(
       String upstream,
       SyncStandbyGrant grant,
       MaxWalEndToFollow followLimit,
-      Optional<String> primary)
+      Optional<String> primary,
+      boolean urgent)
       implements Goal {
     public BeStandby(String upstream, SyncStandbyGrant grant, MaxWalEndToFollow followLimit) {
-      this(upstream, grant, followLimit, Optional.empty());
+      this(upstream, grant, followLimit, Optional.empty(), false);
     }
   }
 
@@ -156,6 +173,20 @@ public sealed interface Goal {
    * be compared with the primary's.
    */
   record Detached() implements Goal {}
+
+  /**
+   * Like {@link Detached}, but replay all WAL in spite of an apply delay, and first fetch the WAL
+   * that {@code source} has. The node uses no grant for that, so it acknowledges nothing.
+   */
+  record CatchUp(Optional<Source> source) implements Goal {
+    /**
+     * A failover candidate that holds more WAL.
+     *
+     * @param address its {@code host:port}
+     * @param end where its WAL ends, on {@code lineage}
+     */
+    public record Source(String address, Position end, Lineage lineage) {}
+  }
 
   /**
    * Promise the new epoch, and otherwise go on as before. So a primary that was wrongly suspected

@@ -1,5 +1,6 @@
 package dev.primacy.core.preflight;
 
+import dev.primacy.core.candidate.FailoverCandidate;
 import dev.primacy.core.candidate.FailoverDelay;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.ZonePromise;
@@ -10,6 +11,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Which nodes would take over if the primary changed now.
@@ -26,7 +28,13 @@ public record ExpectedTakeover(
     List<NodeId> followers,
     int required) {
 
-  static ExpectedTakeover ofFailover(ClusterView view, NodeId candidate, List<NodeId> followers) {
+  static ExpectedTakeover ofFailover(
+      ClusterView view, FailoverCandidate chosen, List<FailoverCandidate> candidates) {
+    List<NodeId> followers = PrimaryChoiceResult.followers(view, chosen, candidates);
+    Stream<NodeId> delayed =
+        candidates.stream()
+            .map(FailoverCandidate::node)
+            .filter(id -> view.isDelayed(id) && view.canAcknowledgeFor(chosen.node(), id));
     Duration noticed = view.times().silent().plus(FailoverDelay.forSilence(view.state()));
     Duration lease =
         view.state()
@@ -37,8 +45,8 @@ public record ExpectedTakeover(
     return new ExpectedTakeover(
         Collections.max(List.of(lease, noticed)),
         Collections.max(List.of(lease, view.state().policy().times().silent())),
-        candidate,
-        followers,
+        chosen.node(),
+        Stream.concat(followers.stream(), delayed).toList(),
         PrimaryChoiceResult.required(view.state(), false, followers.size()));
   }
 
@@ -46,8 +54,8 @@ public record ExpectedTakeover(
   public static ExpectedTakeover ofSwitchover(ClusterView view, NodeId target) {
     List<NodeId> followers =
         view.state().nodes().ids().stream()
-            .filter(id -> !id.equals(target) && PrimaryChoiceResult.mayAcknowledge(view, id))
-            .filter(id -> view.report(id).filter(r -> r.facts().fsync()).isPresent())
+            .filter(id -> !id.equals(target) && view.canAcknowledge(id))
+            .filter(id -> !view.isDelayed(id) && !view.state().pauses().names(id))
             .filter(id ->
                 view.runningStandby(id).isPresent()
                     || view.state().primary().equals(Optional.of(id)))

@@ -3,7 +3,6 @@ package dev.primacy.core.preflight;
 import dev.primacy.core.candidate.CandidateProof;
 import dev.primacy.core.candidate.CandidateRanking;
 import dev.primacy.core.candidate.FailoverCandidate;
-import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ZonePromise;
@@ -14,7 +13,6 @@ import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Walsender;
 import dev.primacy.core.operation.Operation;
-import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.view.ClusterView;
 import java.util.Collections;
 import java.util.Comparator;
@@ -50,8 +48,6 @@ public record FailoverReadiness(
     NO_FENCE,
     /** Commits wait for no standby, and a failover could lose more than the policy allows. */
     LOSS_ABOVE_LIMIT,
-    /** Only a standby that must not be promoted holds all WAL. */
-    EXCLUDED_NODE_AHEAD,
     /** A standby would be promoted, but too few would be left to acknowledge its commits. */
     TOO_FEW_TO_ACKNOWLEDGE
   }
@@ -89,19 +85,12 @@ public record FailoverReadiness(
         view.state().operation() instanceof Operation.Steady
             || view.state().operation() instanceof Operation.PreparingSwitchover;
     return settled
-        ? view.state()
-            .primaryEpoch()
-            .map(primaryEpoch -> without(view, primaryEpoch, List.of(), Optional.empty()))
+        ? view.state().primaryEpoch().map(primaryEpoch -> without(view, primaryEpoch, List.of()))
         : Optional.empty();
   }
 
-  /**
-   * What would happen if these nodes were lost together with the primary.
-   *
-   * @param ahead the standby that would happen to hold most WAL, among those that keep up
-   */
-  static FailoverReadiness without(
-      ClusterView view, PrimaryEpoch primaryEpoch, List<NodeId> lost, Optional<NodeId> ahead) {
+  /** What would happen if these nodes were lost together with the primary. */
+  static FailoverReadiness without(ClusterView view, PrimaryEpoch primaryEpoch, List<NodeId> lost) {
     TreeMap<NodeId, Obstacle> obstacles = new TreeMap<>();
     view.state().nodes().ids().stream()
         .filter(node -> !node.equals(primaryEpoch.primary()))
@@ -120,23 +109,18 @@ public record FailoverReadiness(
       return blocked(whileAsync.get(), obstacles);
     }
     return suffice(view, standbys)
-        ? choose(view, levelled(view, standbys), ahead, obstacles)
+        ? choose(view, levelled(view, standbys), obstacles)
         : blocked(Blocker.NO_CANDIDATE, obstacles);
   }
 
   private static FailoverReadiness choose(
-      ClusterView view,
-      List<FailoverCandidate> standbys,
-      Optional<NodeId> ahead,
-      SortedMap<NodeId, Obstacle> obstacles) {
+      ClusterView view, List<FailoverCandidate> standbys, SortedMap<NodeId, Obstacle> obstacles) {
     Optional<FailoverCandidate> best =
-        CandidateRanking.of(view.state(), standbys, ahead, Safeguards.ALL).best();
+        new CandidateRanking(view, standbys, Optional.empty()).best();
     if (best.isEmpty()) {
-      return blocked(Blocker.EXCLUDED_NODE_AHEAD, obstacles);
+      return blocked(Blocker.NO_CANDIDATE, obstacles);
     }
-    ExpectedTakeover takeover =
-        ExpectedTakeover.ofFailover(
-            view, best.get().node(), PrimaryChoiceResult.followers(view, best.get(), standbys));
+    ExpectedTakeover takeover = ExpectedTakeover.ofFailover(view, best.get(), standbys);
     return takeover.followers().size() < takeover.required()
             && !new ZonePromise(view.state()).mayFallBack()
         ? blocked(Blocker.TOO_FEW_TO_ACKNOWLEDGE, obstacles)
@@ -215,9 +199,7 @@ public record FailoverReadiness(
 
   /** Whether the settings allow that one of the candidates becomes primary. */
   public static boolean mayOneBePromoted(ClusterView view, List<FailoverCandidate> candidates) {
-    return candidates.stream()
-        .flatMap(c -> view.state().nodes().find(c.node()).stream())
-        .anyMatch(node -> node.settings().promotion() != PromotionPriority.MUST_NOT);
+    return candidates.stream().anyMatch(c -> view.state().nodes().mayBePromoted(c.node()));
   }
 
   private static Optional<Obstacle> obstacle(
@@ -243,13 +225,13 @@ public record FailoverReadiness(
     if (!StandbySettingsCheck.of(view, id).isEmpty()) {
       return Optional.of(Obstacle.SETTINGS_TOO_LOW);
     }
-    // A standby that only its zone keeps out of the rule is promoted if it holds the most WAL.
+    // A standby that only its zone keeps out of the rule can be promoted.
     return primaryEpoch.newestRule().rule().isAsync()
             || primaryEpoch.newestRule().rule().names(id)
             || new ZonePromise(view.state()).keepsOut(primaryEpoch.primary(), id)
         ? Optional.empty()
         : Optional.of(
-            node.settings().acknowledge() && !view.state().hasUpstreamTag(id)
+            view.canAcknowledge(id) && !view.state().hasUpstreamTag(id)
                 ? Obstacle.NOT_SYNC_STANDBY
                 : Obstacle.NEVER_SYNC_STANDBY);
   }

@@ -30,7 +30,7 @@ import java.util.Optional;
  *     nothing would be lost
  * @param lacks how many bytes of the old primary's known WAL the node lacks; empty if unknown, or
  *     if there is no gap
- * @param held where the node's own WAL ends
+ * @param held where the node's WAL ends, once it has fetched what other nodes hold
  * @param seen the last known end of the old primary's WAL; empty if unknown
  * @param seenMillisAgo milliseconds since the old primary's agent last reported; empty if it never
  *     did
@@ -93,15 +93,18 @@ public record ForcedFailoverPreflight(
         candidates.stream().filter(r -> r.node().equals(to)).findFirst();
     CandidateProof proof = new CandidateProof(view, candidates);
     List<Gap> gaps = proof.gaps().stream().map(ForcedFailoverPreflight::gap).toList();
-    Optional<MissingWal> shortfall = node.map(r -> MissingWal.of(view, last, r, Optional.empty()));
+    Optional<FailoverCandidate> caughtUp =
+        node.map(r -> Optional.of(furthest(r, candidates)).filter(r::isPrefixOf).orElse(r));
+    Optional<MissingWal> shortfall =
+        caughtUp.map(r -> MissingWal.of(view, last, r, Optional.empty()));
     return new ForcedFailoverPreflight(
         last.primary(),
         to,
         findings(view, to, candidates, node),
         fencing(view, last.primary(), proof),
         gaps,
-        gaps.isEmpty() ? Optional.empty() : node.flatMap(r -> lacks(view, r, proof)),
-        node.map(FailoverCandidate::end),
+        gaps.isEmpty() ? Optional.empty() : caughtUp.flatMap(r -> lacks(view, r, proof)),
+        caughtUp.map(FailoverCandidate::end),
         shortfall.flatMap(MissingWal::seen),
         view.observations(last.primary()).report().map(h -> view.now().millisSince(h.at())));
   }
@@ -215,19 +218,29 @@ public record ForcedFailoverPreflight(
     return found;
   }
 
+  private static FailoverCandidate furthest(
+      FailoverCandidate node, List<FailoverCandidate> candidates) {
+    return candidates.stream()
+        .max(Comparator.comparing(FailoverCandidate::common))
+        .filter(m -> !isEqual(m, node))
+        .orElse(node);
+  }
+
   private static Finding holdsMost(FailoverCandidate node, List<FailoverCandidate> candidates) {
-    FailoverCandidate most =
-        candidates.stream()
-            .max(Comparator.comparing(FailoverCandidate::common))
-            .filter(m -> !isEqual(m, node))
-            .orElse(node);
+    FailoverCandidate most = furthest(node, candidates);
     boolean itself = most.node().equals(node.node());
+    if (!itself && node.isPrefixOf(most)) {
+      return new Finding(
+          Check.NODE_HOLDS_MOST,
+          true,
+          "%s first fetches the WAL that it lacks from %s".formatted(node.node(), most.node()));
+    }
     return new Finding(
         Check.NODE_HOLDS_MOST,
         itself,
         itself
             ? "no node that answers holds more WAL than " + node.node()
-            : "%s holds more WAL, up to %s; %s holds it only up to %s"
+            : "%s holds more WAL, up to %s; %s has another history, up to %s"
                 .formatted(most.node(), most.common(), node.node(), node.common()));
   }
 

@@ -1,6 +1,5 @@
 package dev.primacy.core.preflight;
 
-import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.DurabilityRule;
@@ -49,7 +48,7 @@ public enum NodePausePreflight {
     ClusterState state = view.state();
     List<NodeId> standbys =
         state.nodes().ids().stream()
-            .filter(id -> !state.pauses().names(id) && PrimaryChoiceResult.mayAcknowledge(view, id))
+            .filter(id -> !state.pauses().names(id) && view.canAcknowledge(id))
             .filter(id -> FailoverReadiness.keepsUp(view, id))
             .toList();
     ZonePromise zones = new ZonePromise(state);
@@ -63,6 +62,6 @@ public enum NodePausePreflight {
    * the answer.
    */
   public static boolean allowsFallback(ClusterState state) {
-    return state.policy().fallbackAfter(state.nodes().size() - 1).isPresent();
+    return state.fallbackAfter().isPresent();
   }
 }

@@ -1,6 +1,5 @@
 package dev.primacy.core.preflight;
 
-import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.id.NodeId;
@@ -139,13 +138,13 @@ public final class PolicyChangePreflight {
     return policy.required() > 0
         && view.state().hasHadPrimary()
         && policy.required() >= standbys(view, policy.withOtherZone(false)).size()
-        && policy.fallbackAfter(view.state().nodes().size() - 1).isEmpty();
+        && policy.fallbackAfter(view.state().nodes().joinedStandbys()).isEmpty();
   }
 
   private static List<NodeId> standbys(ClusterView view, Policy policy) {
     NodeId primary = view.state().primaryEpochs().getLast().primary();
     return view.state().nodes().ids().stream()
-        .filter(node -> !node.equals(primary) && PrimaryChoiceResult.mayAcknowledge(view, node))
+        .filter(node -> !node.equals(primary) && view.canAcknowledge(node))
         .filter(
             node -> !policy.otherZone() || view.state().nodes().areInDifferentZones(primary, node))
         .toList();

@@ -2,7 +2,6 @@ package dev.primacy.core.preflight;
 
 import static java.util.stream.Collectors.joining;
 
-import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.ClusterTopology.Phase;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ZonePromise;
@@ -141,7 +140,7 @@ public final class SwitchoverPreflight {
       return;
     }
     checkPromotion();
-    checkOtherZones();
+    checkFollowers();
     if (view.runningStandby(target).filter(ObservedServer.Standby::cascades).isPresent()) {
       addFinding(
           Check.TARGET_STREAMS,
@@ -204,19 +203,19 @@ public final class SwitchoverPreflight {
     checkRule(primaryEpoch);
   }
 
-  private void checkOtherZones() {
-    if (!view.state().policy().otherZone()) {
-      return;
-    }
+  private void checkFollowers() {
+
     ExpectedTakeover takeover = ExpectedTakeover.ofSwitchover(view, target);
-    long left =
-        takeover.followers().stream().filter(id -> !view.state().pauses().names(id)).count();
+    int left = takeover.followers().size();
     if (left < takeover.required()) {
       addFinding(
           Check.TARGET_MAY_BE_PRIMARY,
           false,
-          "writes would stop, because commits need %d standbys in another zone than %s, and %d run; check agent.tags.zone, or choose another node"
-              .formatted(takeover.required(), target, left),
+          view.state().policy().otherZone()
+              ? "writes would stop, because commits need %d standbys in another zone than %s, and %d run; check agent.tags.zone, or choose another node"
+                  .formatted(takeover.required(), target, left)
+              : "writes would stop, because commits on %s need %d standbys without acknowledge: false or an apply delay, and %d run; start one, or choose another node"
+                  .formatted(target, takeover.required(), left),
           OperationProblem.of(Kind.TARGET_MUST_NOT_BE_PRIMARY));
     }
   }
@@ -242,7 +241,7 @@ public final class SwitchoverPreflight {
         rule.syncStandbys().stream()
             .filter(standby ->
                 view.runningStandby(standby.node()).isPresent()
-                    && PrimaryChoiceResult.mayAcknowledge(view, standby.node()))
+                    && view.canAcknowledge(standby.node()))
             .flatMap(standby -> primary.walsender(standby.applicationName()).stream())
             .filter(w ->
                 w.streaming()

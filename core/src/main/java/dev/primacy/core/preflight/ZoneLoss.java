@@ -1,6 +1,5 @@
 package dev.primacy.core.preflight;
 
-import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.DurabilityRule;
@@ -10,9 +9,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.view.ClusterView;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -118,8 +115,7 @@ public record ZoneLoss(
     return new ZonePromise(state)
         .allowed(primary, state.nodes().ids()).stream()
             .filter(id -> !lost.contains(id) && !state.pauses().names(id))
-            .filter(id ->
-                PrimaryChoiceResult.mayAcknowledge(view, id) && FailoverReadiness.keepsUp(view, id))
+            .filter(id -> view.canAcknowledge(id) && FailoverReadiness.keepsUp(view, id))
             .count();
   }
 
@@ -128,12 +124,7 @@ public record ZoneLoss(
     if (epoch.mayBeAsync() && !epoch.isBoundByLease()) {
       return Outcome.NO_CANDIDATE; // its agent is lost too, so nothing confirms that it is down
     }
-    // Any standby that keeps up may be a byte ahead at that moment, and is then promoted.
-    return view.state().nodes().ids().stream()
-        .map(ahead ->
-            outcome(view, FailoverReadiness.without(view, epoch, lost, Optional.of(ahead))))
-        .max(Comparator.naturalOrder())
-        .orElseThrow();
+    return outcome(view, FailoverReadiness.without(view, epoch, lost));
   }
 
   private static Outcome outcome(ClusterView view, FailoverReadiness readiness) {

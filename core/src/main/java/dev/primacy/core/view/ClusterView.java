@@ -3,6 +3,7 @@ package dev.primacy.core.view;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.evidence.Verdict;
@@ -232,6 +233,37 @@ public record ClusterView(
     return report(node)
         .flatMap(r ->
             r.server() instanceof ObservedServer.Standby s ? Optional.of(s) : Optional.empty());
+  }
+
+  /** Whether the node runs as a standby with {@code recovery_min_apply_delay}. */
+  public boolean isDelayed(NodeId node) {
+    return runningStandby(node).filter(ObservedServer.Standby::delayed).isPresent();
+  }
+
+  /** Whether the node runs as a standby with {@code fsync = off}. */
+  public boolean lacksFsync(NodeId node) {
+    return report(node)
+        .filter(r -> r.server() instanceof ObservedServer.Standby && !r.facts().fsync())
+        .isPresent();
+  }
+
+  /**
+   * Whether the node can acknowledge commits once it streams. No decision waits for a node that
+   * cannot. The node may be down or behind now.
+   */
+  public boolean canAcknowledge(NodeId node) {
+
+    return state.nodes().find(node).filter(n -> n.settings().acknowledge()).isPresent()
+        && !state.isOutOfService(node)
+        && !lacksFsync(node)
+        && !(state.policy().remoteApply() && isDelayed(node));
+  }
+
+  /** Like {@link #canAcknowledge}, and its zone allows it under this primary. */
+  public boolean canAcknowledgeFor(NodeId primary, NodeId node) {
+    return !node.equals(primary)
+        && canAcknowledge(node)
+        && new ZonePromise(state).allowsNow(primary, node);
   }
 
   /** Whether the node gets the running primary's WAL through another standby. */

@@ -37,6 +37,8 @@ public enum NoActionReason {
   CANDIDATES_INCOMPLETE,
   LOSS_BEYOND_ACCEPTED,
   ONLY_EXCLUDED_NODES_ARE_COMPLETE,
+  /** The next primary fetches the WAL that it lacks from another failover candidate. */
+  CATCHING_UP,
   WAITING_FOR_OLD_PRIMARY,
   PROMOTING,
   WAITING_FOR_FIRST_COMMIT,

@@ -88,11 +88,7 @@ public record StalledCommits(
   private static Optional<Duration> untilAsyncFallback(ClusterView view) {
     ClusterState state = view.state();
     return view.shortSince()
-        .flatMap(since ->
-            state
-                .policy()
-                .fallbackAfter(state.nodes().size() - 1)
-                .map(limit -> limit.minus(view.now().since(since))))
+        .flatMap(since -> state.fallbackAfter().map(limit -> limit.minus(view.now().since(since))))
         .map(left -> left.isNegative() ? Duration.ZERO : left);
   }
 }

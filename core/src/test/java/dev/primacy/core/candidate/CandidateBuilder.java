@@ -10,7 +10,6 @@ final class CandidateBuilder {
 
   private final NodeId node;
   private long highestVoidGrant;
-  private int failoverSlots;
 
   CandidateBuilder(NodeId node) {
     this.node = node;
@@ -25,11 +24,6 @@ final class CandidateBuilder {
     return this;
   }
 
-  CandidateBuilder withSlots(int usable) {
-    failoverSlots = usable;
-    return this;
-  }
-
   FailoverCandidate build(ObservedServer.Standby standby) {
     return new FailoverCandidate(
         node,
@@ -39,8 +33,7 @@ final class CandidateBuilder {
         standby.replayed(),
         standby.marker(),
         MemoryBuilder.aMemory().highestVoidGrant(highestVoidGrant).build(),
-        true,
         false,
-        failoverSlots);
+        0);
   }
 }

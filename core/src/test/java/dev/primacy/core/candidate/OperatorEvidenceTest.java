@@ -131,14 +131,14 @@ final class OperatorEvidenceTest {
                 .silent("c", 0)
                 .candidate("c", "1:95")
                 .memory("c", m -> m.highestVoidGrant(99)),
-            "LOSS_BEYOND_ACCEPTED"),
+            "CATCHING_UP"),
         arguments(
-            "with c back it is proven: nobody's word is needed, and the best is chosen",
+            "with c back it is proven: nobody's word is needed, and b fetches the rest",
             forced(left(), "b", DOWN, bytes(20, "1:110"))
                 .candidate("b", "1:90")
                 .silent("c", 0)
                 .candidate("c", "1:95"),
-            "c promoted: QuorumDetached 1, QuorumIntact 1, followers b, W 1"),
+            "CATCHING_UP"),
         arguments(
             "among equals it is the one that he named",
             forced(left(), "c", false, Optional.empty())

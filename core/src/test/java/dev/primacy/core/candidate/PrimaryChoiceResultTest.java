@@ -387,13 +387,20 @@ final class PrimaryChoiceResultTest {
     return Stream.of(
         arguments(
             "the newest epoch acknowledged nothing, but the one before it did, to b",
-            choosing(bothDetached().neverAcknowledges("c"))
+            choosing(
+                    bothDetached()
+                        .neverAcknowledges("c")
+                        .promotion("c", PromotionPriority.MUST_NOT))
                 .silent("b", 60_000)
                 .candidate("c", "1:90"),
             "CANDIDATES_INCOMPLETE"),
         arguments(
             "who holds what that choice recorded holds all from before it",
-            choosing(bothDetached().neverAcknowledges("c"))
+            choosing(
+                    bothDetached()
+                        .neverAcknowledges("c")
+                        .promotion("c", PromotionPriority.MUST_NOT))
+                .promotion("c", PromotionPriority.NEUTRAL)
                 .silent("b", 60_000)
                 .candidate("c", "1:100"),
             "c promoted: Earlier 1, QuorumDetached 2, LaterPosition 1, QuorumIntact 2,"
@@ -464,7 +471,11 @@ final class PrimaryChoiceResultTest {
             "b promoted: QuorumDetached 1, QuorumIntact 1, followers , W 1"),
         arguments(
             "a follower that is not to acknowledge",
-            lost().neverAcknowledges("c").candidate("b", "1:100").candidate("c", "1:90"),
+            lost()
+                .neverAcknowledges("c")
+                .promotion("c", PromotionPriority.MUST_NOT)
+                .candidate("b", "1:100")
+                .candidate("c", "1:90"),
             "b promoted: QuorumDetached 1, QuorumIntact 1, followers , W 1"),
         arguments(
             "nobody is left, and two standbys never degrade: nothing is acknowledged",
@@ -488,7 +499,7 @@ final class PrimaryChoiceResultTest {
                 .promotion("b", PromotionPriority.MUST_NOT)
                 .candidate("b", "1:100")
                 .candidate("c", "1:90"),
-            "ONLY_EXCLUDED_NODES_ARE_COMPLETE"));
+            "CATCHING_UP"));
   }
 
   private static ClusterBuilder wantingTwo(AsyncFallbackPolicy degrade) {

@@ -147,7 +147,7 @@ final class FailoverBudgetTest {
         arguments(
             "it has lost what a standby holds: no acknowledged commit is given up for the budget",
             withCandidates(lostAgain(ONE), "b", "2:110"),
-            "choose c"),
+            "CATCHING_UP"),
         arguments(
             "an operator lets it go on in the middle of it",
             lostAgain(ONE).apply(new ReplicatedCommand.ResumeFailovers()),

@@ -278,6 +278,7 @@ final class FailoverTest {
   private static ClusterBuilder alone() {
     return trio()
         .neverAcknowledges("c")
+        .promotion("c", PromotionPriority.MUST_NOT)
         .begin()
         .candidate("b", "1:100")
         .candidate("c", "1:90")

@@ -316,6 +316,7 @@ final class NodeGoalsTest {
       case Goal.Bootstrap(long token) -> "Bootstrap(" + token + ")";
       case Goal.BePrimary lead -> "BePrimary(" + lead.epoch() + " by " + lead.rule() + ")";
       case Goal.BeStandby beStandby -> "BeStandby(" + beStandby.grant() + ")";
+      case Goal.CatchUp _ -> "catch up";
       case Goal.Detached _ -> "Detached";
       case Goal.Observe _ -> "Observe";
       case Goal.Adopt _ -> "Adopt";

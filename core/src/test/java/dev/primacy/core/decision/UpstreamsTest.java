@@ -292,7 +292,8 @@ final class UpstreamsTest {
             address(source),
             cluster.grant(name),
             NodeGoals.followLimit(cluster.state()).orElseThrow(),
-            Optional.of(address("a")).filter(_ -> !source.equals("a")));
+            Optional.of(address("a")).filter(_ -> !source.equals("a")),
+            false);
     cluster
         .memory(name, m -> m.goal(goal))
         .sees(

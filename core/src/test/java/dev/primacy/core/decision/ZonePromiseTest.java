@@ -10,7 +10,6 @@ import dev.primacy.core.candidate.FailoverCandidate;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.document.ConfigurationDiff;
@@ -132,6 +131,14 @@ final class ZonePromiseTest {
   }
 
   @Test
+  void aFallbackLastsThroughAFirstRuleThatNamesNoStandby() {
+    ClusterBuilder cluster = fallenBack().begin().choosePromotion("b", "1:100", "", 1);
+
+    assertThat(new ZonePromise(cluster.state()).allowsNow(Texts.node("b"), Texts.node("a")))
+        .isTrue();
+  }
+
+  @Test
   void aNewPrimaryDoesNotWaitForASecondFallback() {
     ClusterBuilder cluster = settled(lose(cluster("x x x y", FALLBACK), "d", 30_000));
 
@@ -144,34 +151,6 @@ final class ZonePromiseTest {
     ClusterBuilder cluster = settled(lose(cluster("x x x y", FALLBACK), "d", 30_000));
 
     assertThat(failOver(cluster, "900000000 900000000 " + end)).isEqualTo(rule);
-  }
-
-  @Test
-  void anExcludedNodeThatNoCommitWaitedForIsLeftOutAndRewound() {
-    ClusterBuilder cluster = cluster("x x y z", ON).promotion("b", PromotionPriority.MUST_NOT);
-
-    assertThat(failOver(cluster, "100 90 90")).isEqualTo("c: 1 of [d]");
-
-    cluster.choosePromotion("c", "1:90", "d", 1).confirm("1:90 2").promised("b c d");
-    cluster.primary(p -> p.lineage("1:90 2").at("2:200"));
-    assertThat(NodeAdmission.decide(cluster.view()).toString())
-        .contains("OrderRebuild", "node=b", "DIVERGED");
-  }
-
-  @Test
-  void butOnlyIfTheOthersProveThatNothingIsLost() {
-    ClusterBuilder cluster = cluster("x x y z", ON).promotion("b", PromotionPriority.MUST_NOT);
-    cluster.begin().unheard("a").unheard("d").candidate("b", "1:100").candidate("c", "1:90");
-    assertThat(choose(cluster).choice()).isEmpty();
-
-    ClusterBuilder named = cluster("x x y z", "").promotion("b", PromotionPriority.MUST_NOT);
-    named
-        .begin()
-        .unheard("a")
-        .candidate("b", "1:100")
-        .candidate("c", "1:90")
-        .candidate("d", "1:90");
-    assertThat(choose(named).reason()).isEqualTo(NoActionReason.ONLY_EXCLUDED_NODES_ARE_COMPLETE);
   }
 
   @ParameterizedTest
@@ -214,7 +193,7 @@ final class ZonePromiseTest {
           x x y y | other_zone=true fallback=30s | x y z | x FALLBACK, y FALLBACK, z WRITES_CONTINUE
           x x y y | other_zone=true fallback=30s | x y y | x FALLBACK, y NO_MAJORITY
           x y     | standbys=0                   | x y z | x FAILOVER at risk, y WRITES_CONTINUE, z WRITES_CONTINUE
-          x y z z | other_zone=true standbys=2   | x y z | x TOO_FEW_STANDBYS, y WRITES_CONTINUE, z TOO_FEW_STANDBYS
+          x y z z | other_zone=true standbys=2   | x y z | x FAILOVER, y WRITES_CONTINUE, z TOO_FEW_STANDBYS
           x x x   | ''                           | x y z | x NO_CANDIDATE at risk, y WRITES_CONTINUE, z WRITES_CONTINUE
           x x -   | ''                           | x y z | x NO_CANDIDATE at risk, y WRITES_CONTINUE, z WRITES_CONTINUE
           - - -   | ''                           | x y z | ''

@@ -20,6 +20,7 @@ public final class StandbyBuilder {
   private Optional<Lsn> replayed = Optional.empty();
   private Epoch marker = Epoch.NONE;
   private boolean lacksWal;
+  private boolean delayed;
 
   private StandbyBuilder() {}
 
@@ -84,6 +85,11 @@ public final class StandbyBuilder {
     return this;
   }
 
+  public StandbyBuilder delayed() {
+    delayed = true;
+    return this;
+  }
+
   public ObservedServer.Standby build() {
     return new ObservedServer.Standby(
         end,
@@ -94,6 +100,7 @@ public final class StandbyBuilder {
         heardMillisAgo,
         replayed.orElse(end.lsn()),
         marker,
-        lacksWal);
+        lacksWal,
+        delayed);
   }
 }

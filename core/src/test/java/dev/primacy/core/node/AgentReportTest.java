@@ -38,7 +38,8 @@ final class AgentReportTest {
         Optional.of(heardMillisAgo),
         given.replayed(),
         given.marker(),
-        given.lacksWal());
+        given.lacksWal(),
+        false);
   }
 
   private static AgentReport report(long asked, ObservedServer.Standby standby) {

@@ -11,10 +11,12 @@ import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -150,6 +152,39 @@ public abstract class FailoverCandidateContract extends ContractSteps {
     assertThat(standby("b").end().lsn()).isGreaterThanOrEqualTo(acknowledged);
     perform("b", new Promote(SECOND, number(), aloneWithC()));
     assertThat(world.shows("b", commit)).isTrue();
+  }
+
+  @Test
+  void candidateFetchesWalFromADelayedOneAndIsPromotedWithIt() {
+    Commit commit = acknowledgedBy(Hold.DELAYED);
+    world.crash("a");
+    ObservedServer.Standby source = detach("b");
+
+    perform(
+        "c",
+        new Attach(
+            ObservedServer.Upstream.forCatchUp(world.address("b")), number(), Lineage.FIRST));
+    assertThat(standby("c").isCatchingUp()).isTrue();
+    world.await("c holds all WAL", () -> standby("c").end().equals(source.end()));
+    promote("c", SECOND, DurabilityRule.NONE_REQUIRED);
+
+    assertThat(world.shows("c", commit)).isTrue();
+    assertThat(world.shows("b", commit)).isFalse();
+  }
+
+  @Test
+  void applyDelayIsSuspendedOnlyWhileTheGoalSaysSo() {
+    Commit first = acknowledgedBy(Hold.DELAYED);
+
+    server("b").noteGoal(new Goal.CatchUp(Optional.empty()));
+    world.await("b shows the row", () -> standby("b").delayed() && world.shows("b", first));
+
+    server("b").noteGoal(new Goal.Detached());
+    assertThat(standby("b").delayed()).isTrue();
+    world.pass(LONG);
+    Commit second = acknowledged(world.commit("a", SMALL));
+    world.pass(LONG);
+    assertThat(world.shows("b", second)).isFalse();
   }
 
   @Test

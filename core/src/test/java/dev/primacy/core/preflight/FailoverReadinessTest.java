@@ -17,7 +17,6 @@ import dev.primacy.core.given.Texts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.preflight.FailoverReadiness.Blocker;
 import dev.primacy.core.preflight.FailoverReadiness.Obstacle;
-import dev.primacy.core.safeguard.Safeguards;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -97,8 +96,13 @@ final class FailoverReadinessTest {
   void aNewPrimaryNeedsAStandbyThatAcknowledges() {
     cluster.neverAcknowledges("c").pendingRule(1, "b").activate().admit("c");
     cluster.primary(p -> p.walsender(cluster.grant("c").applicationName(), 100));
-    assertThat(readiness().blocker()).contains(Blocker.TOO_FEW_TO_ACKNOWLEDGE);
+    assertThat(readiness().takeover().orElseThrow().candidate())
+        .as("b acknowledges for it")
+        .hasToString("c");
     assertObstacle("c", Obstacle.NEVER_SYNC_STANDBY);
+
+    cluster.promotion("c", PromotionPriority.MUST_NOT);
+    assertThat(readiness().blocker()).contains(Blocker.TOO_FEW_TO_ACKNOWLEDGE);
   }
 
   @Test
@@ -108,13 +112,13 @@ final class FailoverReadinessTest {
   }
 
   @Test
-  void aStandbyThatMustNotBePromotedBlocksOnlyIfItIsReallyAhead() {
+  void aStandbyThatMustNotBePromotedBlocksNothingEvenIfItIsAhead() {
     cluster
         .promotion("c", PromotionPriority.MUST_NOT)
         .sees("c", StandbyBuilder.aStandby().at("1:200").build());
     assertThat(readiness().blocker()).as("its report is only newer").isEmpty();
     cluster.primary(p -> p.noWalsender(cluster.grant("b").applicationName()));
-    assertThat(readiness().blocker()).contains(Blocker.EXCLUDED_NODE_AHEAD);
+    assertThat(readiness().blocker()).isEmpty();
   }
 
   @Test
@@ -128,9 +132,8 @@ final class FailoverReadinessTest {
     cluster.sees("b", StandbyBuilder.aStandby().at("1:1000000000").replayed(800_000_000).build());
     cluster.sees("c", StandbyBuilder.aStandby().at("1:1000000000").build());
     var candidates = FailoverCandidate.potential(cluster.view());
-    assertThat(
-            CandidateRanking.of(cluster.state(), candidates, Optional.empty(), Safeguards.ALL)
-                .ranking())
+    var ranking = new CandidateRanking(cluster.view(), candidates, Optional.empty());
+    assertThat(ranking.explain(ranking.best().orElseThrow()))
         .extracting(RankedCandidate::standing)
         .containsExactly(RankedCandidate.Standing.CHOSEN, RankedCandidate.Standing.MORE_TO_REPLAY);
   }

@@ -105,8 +105,11 @@ final class ForcedFailoverPreflightTest {
   }
 
   @Test
-  void whoeverHoldsMoreIsToBeNamed() {
+  void aNodeWithLessWalMayBeNamedIfItCanFetchTheRest() {
     cluster.sees("c", StandbyBuilder.aStandby().at("1:130").build());
+    assertThat(missing("b")).isEmpty();
+
+    cluster.sees("b", StandbyBuilder.aStandby().at("2*:110").lineage("1:90 2*").build());
     assertThat(missing("b")).containsExactly(Check.NODE_HOLDS_MOST);
     assertThat(missing("c")).isEmpty();
   }

@@ -141,6 +141,7 @@ final class ScenarioNode {
       case Goal.BePrimary lead ->
           "lead on timeline %s by %s".formatted(lead.timeline(), lead.rule());
       case Goal.BeStandby beStandby -> "stand as " + beStandby.grant();
+      case Goal.CatchUp _ -> "catch up";
       case Goal.Detached _ -> "be detached";
       case Goal.Observe _ -> "observe";
       case Goal.Adopt _ -> "adopt";

@@ -122,7 +122,12 @@ final class ScenarioServer implements LocalServer {
     Optional<ScenarioServer> source = upstream.map(u -> network.get(u.address()));
     receiving =
         mode == Mode.STANDBY
-            && source.filter(s -> s.mode == Mode.PRIMARY && s.reachable && reachable).isPresent();
+            && source
+                .filter(s ->
+                    s.mode == (upstream.orElseThrow().isStandby() ? Mode.STANDBY : Mode.PRIMARY)
+                        && s.reachable
+                        && reachable)
+                .isPresent();
     if (receiving) {
       heardMillisAgo = 0;
       long brand = wal.orElseThrow().token();
@@ -158,6 +163,7 @@ final class ScenarioServer implements LocalServer {
               receiving ? Optional.of(heardMillisAgo) : Optional.empty(),
               now.end(),
               now.marker(),
+              false,
               false);
       case PRIMARY -> primary(now);
     };

@@ -19,6 +19,8 @@ import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.ServerInventory;
+import dev.primacy.core.cluster.AsyncFallbackPolicy;
+import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
@@ -234,13 +236,37 @@ final class PreflightWarnings {
             id
                 + " has acknowledge: false, but commits wait for it until another standby can replace it");
       }
-      if (isExcluded(view, id) && !id.equals(primaryEpoch.primary())) {
+      if (view.isDelayed(id) && view.canAcknowledge(id) && view.state().policy().required() > 0) {
         add(
             PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
             id
-                + " has promotion: must_not, so a failover waits if it alone has received the last WAL;"
-                + " prefer_not avoids that");
+                + " gives up its recovery_min_apply_delay for a moment if writes wait for it; to forbid that, give it the tag acknowledge: false");
       }
+    }
+    addMissingFallback(view, primaryEpoch.primary());
+  }
+
+  /**
+   * Tags can leave a cluster with as few standbys as a pair, but never give it a pair's fallback.
+   */
+  private void addMissingFallback(ClusterView view, NodeId primary) {
+    ClusterState state = view.state();
+    List<String> unable =
+        state.nodes().ids().stream()
+            .filter(
+                id -> !id.equals(primary) && !view.canAcknowledge(id) && !state.isOutOfService(id))
+            .map(NodeId::name)
+            .toList();
+    int required = state.policy().required();
+    if (required > 0
+        && !unable.isEmpty()
+        && state.nodes().size() - 1 - unable.size() <= required
+        && state.policy().asyncFallback() instanceof AsyncFallbackPolicy.BySize
+        && state.fallbackAfter().isEmpty()) {
+      add(
+          PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
+          "%s cannot acknowledge commits, so writes stop while a synchronous standby is down: synchronous.fallback=auto means never in this cluster; to let writes go on without a standby: primacy config set %s synchronous.fallback=10s"
+              .formatted(String.join(", ", unable), state.id()));
     }
   }
 

@@ -34,7 +34,7 @@ record RemoveNodeHandler(ReplicatedClusters clusters) {
     RemoveNodeResponse.Builder answer = RemoveNodeResponse.newBuilder();
     state
         .policy()
-        .fallbackAfter(state.nodes().size() - 2)
+        .fallbackAfter(state.nodes().without(node).joinedStandbys())
         .filter(_ -> state.policy().required() > 0 && !state.isObserved())
         .ifPresent(wait -> answer.setAsyncFallbackMillis(wait.toMillis()));
     return answer.build();

@@ -116,11 +116,10 @@ class HostFileIT {
       reload(
           file,
           text.replace("max_connections:", "recovery_min_apply_delay: 40s, max_connections:"));
-      awaitCheck(1, "would stop writes for", "because " + late, "recovery_min_apply_delay");
+      awaitCheck(0, late + " gives up its recovery_min_apply_delay");
       reload(
           file,
-          text.replace(
-              "agent:\n", "agent:\n  tags: {acknowledge: false, promotion: prefer_not}\n"));
+          text.replace("agent:\n", "agent:\n  tags: {acknowledge: false, promotion: must_not}\n"));
       await()
           .atMost(RealCluster.SOON)
           .until(() ->
@@ -128,12 +127,54 @@ class HostFileIT {
                   .server(cluster.primary())
                   .sql("show synchronous_standby_names")
                   .contains(late.name()));
-      awaitCheck(1, "too few standbys would be left to acknowledge");
+      awaitCheck(
+          1,
+          "too few standbys would be left to acknowledge",
+          "synchronous.fallback=auto means never");
     } finally {
       reload(file, text);
     }
     awaitCheck(0, "a failover would work now", "public.cart (0 kB)");
     var _ = cluster.server(cluster.primary()).sql("drop table public.cart");
+  }
+
+  @Test
+  void aDelayedStandbyPassesItsWalOnAndThenAcknowledgesForTheNewPrimary() throws IOException {
+    NodeId primary = cluster.primary();
+    NodeId late = CLUSTER.testbed().standby(_ -> true);
+    NodeId next = CLUSTER.testbed().standby(node -> !node.equals(late));
+    Path file = cluster.plan().node(late).config();
+    String text = Files.readString(file);
+    try {
+      reload(
+          file, text.replace("max_connections:", "recovery_min_apply_delay: 1h, max_connections:"));
+      awaitDelay(late, "1h");
+      String sender =
+          cluster
+              .server(primary)
+              .sql(
+                  "select pid from pg_stat_replication where application_name ~ '^%s_'"
+                      .formatted(next));
+      Libc.kill(Integer.parseInt(sender), Libc.SIGSTOP); // it continues with its host
+      boolean onlyOnLate = writer.awaitMore(5, RealCluster.SOON);
+
+      try (FrozenProcesses _ = cluster.freezeHost(primary)) {
+        assertThat(onlyOnLate).isTrue();
+        assertThat(writer.awaitMore(SOME_ROWS, RealCluster.RECOVERY_TIMEOUT)).isTrue();
+        await().atMost(RealCluster.SOON).until(() -> cluster.primary().equals(next));
+        assertThat(CLUSTER.operation().toString()).contains("STANDING_WAL_SOURCE");
+        awaitDelay(late, "1h");
+      }
+    } finally {
+      reload(file, text);
+    }
+    awaitDelay(late, "0");
+  }
+
+  private void awaitDelay(NodeId node, String delay) {
+    await()
+        .atMost(RealCluster.SOON)
+        .until(() -> cluster.server(node).sql("show recovery_min_apply_delay").equals(delay));
   }
 
   private void reload(Path file, String text) throws IOException {

@@ -139,7 +139,7 @@ final class TrialFetch {
     }
     Optional<Address> upstream =
         server instanceof ObservedServer.Standby standby
-            ? standby.upstream().flatMap(u -> Address.parse(u.primaryAddress()))
+            ? standby.followed().flatMap(u -> Address.parse(u.primaryAddress()))
             : Optional.empty();
     if (upstream.isEmpty()) {
       return Optional.empty();

@@ -8,19 +8,21 @@ public enum SimulatedReplayBlockReason {
   /** A reader conflicts with the next record, until that reader is ended. */
   IN_CONFLICT,
   /** A setting delays the replay of commits for long. It survives a restart. */
-  DELAYED;
+  DELAYED,
+  /** The agent overrides that setting, because writes need this standby. */
+  DELAY_SUSPENDED;
 
   /**
    * Whether the replay is held. A pause also holds a server that waits for more WAL; the others
    * hold only at a record.
    */
   boolean holds(boolean allReplayed) {
-    return this == PAUSED || (this != NONE && !allReplayed);
+    return this == PAUSED || (this != NONE && this != DELAY_SUSPENDED && !allReplayed);
   }
 
   /** The hold that remains at the next start. */
   SimulatedReplayBlockReason afterRestart() {
-    return this == DELAYED ? DELAYED : NONE;
+    return this == DELAYED || this == DELAY_SUSPENDED ? this : NONE;
   }
 
   SimulatedReplayBlockReason withoutReaders() {

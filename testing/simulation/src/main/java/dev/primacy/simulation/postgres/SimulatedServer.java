@@ -34,6 +34,7 @@ public final class SimulatedServer implements LocalServer {
   // Number of the server's start in which a session was opened.
   private long connectedTo;
   private boolean observing;
+  private boolean suspendsApplyDelay;
   private boolean acting; // whether an attempt of the agent is in progress
 
   // The following facts were verified for one start of the server, and are void after the next.
@@ -52,6 +53,7 @@ public final class SimulatedServer implements LocalServer {
   @Override
   public void noteGoal(Goal goal) {
     observing = goal.isObserving();
+    suspendsApplyDelay = goal.suspendsApplyDelay();
   }
 
   @Override
@@ -65,6 +67,9 @@ public final class SimulatedServer implements LocalServer {
     LocalFacts facts = currentFacts().withRewindPending(isRewindPending());
     if (facts.server() instanceof ObservedServer.Standby standby && !acting) {
       keepSentinel();
+      if (standby.delayed()) {
+        setApplyDelay();
+      }
       if ((standby.upstream().isPresent() || !standby.settled()) && !standby.receiving()) {
         resumeReplay();
       }
@@ -80,6 +85,17 @@ public final class SimulatedServer implements LocalServer {
       if (loadedNames.filter(names -> !names.equals(disk.names)).isPresent()) {
         unproven();
       }
+    }
+  }
+
+  private void setApplyDelay() {
+    SimulatedDataDirectory disk = host.disk();
+    SimulatedReplayBlockReason wanted =
+        suspendsApplyDelay
+            ? SimulatedReplayBlockReason.DELAY_SUSPENDED
+            : SimulatedReplayBlockReason.DELAYED;
+    if (disk != null && disk.hold != wanted) {
+      host.holdReplay(wanted);
     }
   }
 
@@ -211,7 +227,9 @@ public final class SimulatedServer implements LocalServer {
         heard,
         instance.recovery().replayed().lsn(),
         instance.recovery().replayed().marker(),
-        instance.recovery().lacksWal());
+        instance.recovery().lacksWal(),
+        disk.hold == SimulatedReplayBlockReason.DELAYED
+            || disk.hold == SimulatedReplayBlockReason.DELAY_SUSPENDED);
   }
 
   private ObservedServer primary(SimulatedDataDirectory disk, SimulatedInstance instance) {

@@ -1,0 +1,56 @@
+package dev.primacy.core.decision;
+
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Timeline;
+import java.util.List;
+
+/**
+ * Decides when a standby must replay in spite of its {@code recovery_min_apply_delay}. PostgreSQL
+ * connects to a new upstream, and knows the end of its WAL after a start, only when it has replayed
+ * all that it has.
+ *
+ * <p>The standby then no longer shows the past, so this is the last resort. The tag {@code
+ * acknowledge: false} rules it out (decision 0042).
+ */
+final class DelayedStandbys {
+  private DelayedStandbys() {}
+
+  /**
+   * Whether commits have waited long, and this delayed standby could acknowledge them if it
+   * streamed.
+   */
+  static boolean isNeededForCommits(ClusterView view, NodeId id) {
+    return view.isDelayed(id)
+        && NodeAdmission.mayEndWait(view, id)
+        && !streams(view, id)
+        && view.unacknowledged()
+            .filter(wal ->
+                wal.epoch().equals(view.state().epoch())
+                    && view.now().since(wal.since()).compareTo(view.times().stuck()) >= 0)
+            .isPresent();
+  }
+
+  private static boolean streams(ClusterView view, NodeId id) {
+    Timeline timeline = view.state().primaryEpochs().getLast().timeline();
+    return view.runningStandby(id)
+        .filter(s -> s.receiving() && s.end().timeline().equals(timeline))
+        .isPresent();
+  }
+
+  /** Whether a failover that cannot go on needs to know where this delayed standby's WAL ends. */
+  static boolean isNeededAsCandidate(ClusterView view, NodeId id) {
+    if (view.runningStandby(id)
+        .filter(s -> s.delayed() && s.isDetached() && !s.settled())
+        .isEmpty()) {
+      return false;
+    }
+    List<PrimaryEpoch> epochs = view.state().primaryEpochs();
+    boolean isNamed =
+        epochs.stream().flatMap(e -> e.rules().stream()).anyMatch(r -> r.rule().names(id));
+    // A former primary has no past to keep.
+    return epochs.stream().anyMatch(e -> e.primary().equals(id))
+        || ((isNamed || view.canAcknowledge(id)) && view.operationLasts(view.times().stuck()));
+  }
+}

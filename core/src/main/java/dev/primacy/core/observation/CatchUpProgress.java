@@ -1,0 +1,40 @@
+package dev.primacy.core.observation;
+
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.wal.Lsn;
+import java.time.Duration;
+
+/**
+ * Whether a node advances while it fetches WAL from a failover candidate. This is remembered for
+ * the whole epoch, so that a catch-up that was given up does not begin again.
+ *
+ * @param fetching whether its last report showed a goal to fetch WAL
+ * @param stalled for how long it has neither received nor replayed WAL under such a goal
+ */
+public record CatchUpProgress(
+    Epoch epoch, boolean fetching, Lsn end, Lsn replayed, Duration stalled) {
+  static final CatchUpProgress NONE =
+      new CatchUpProgress(Epoch.NONE, false, Lsn.ZERO, Lsn.ZERO, Duration.ZERO);
+
+  CatchUpProgress after(AgentReport report, Duration sinceLastReport) {
+    if (!(report.memory().goal() instanceof Goal.CatchUp(var source) && source.isPresent())) {
+      return fetching ? new CatchUpProgress(epoch, false, end, replayed, stalled) : this;
+    }
+    if (report.server() instanceof ObservedServer.Standby standby
+        && (!epoch.equals(report.promised())
+            || standby.end().lsn().isAfter(end)
+            || standby.replayed().isAfter(replayed))) {
+      return new CatchUpProgress(
+          report.promised(), true, standby.end().lsn(), standby.replayed(), Duration.ZERO);
+    }
+    return new CatchUpProgress(
+        epoch, true, end, replayed, fetching ? stalled.plus(sinceLastReport) : stalled);
+  }
+
+  public boolean isStalledFor(Duration limit, Epoch current) {
+    return epoch.equals(current) && stalled.compareTo(limit) >= 0;
+  }
+}

@@ -1,0 +1,172 @@
+package dev.primacy.core.decision;
+
+import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.StandbyBuilder.aStandby;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.Texts;
+import dev.primacy.core.given.ViewBuilder;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.observation.StreamProgress;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/** The primary a has failed. Node b should lead, but c holds more WAL. */
+final class CatchUpTest {
+  private static final NodeId B = Texts.node("b");
+  private static final Goal FETCH =
+      new Goal.CatchUp(
+          Optional.of(
+              new Goal.CatchUp.Source(
+                  ClusterBuilder.address("c"), Texts.at("1:100"), Lineage.FIRST)));
+
+  private final ClusterBuilder cluster =
+      aCluster()
+          .withPrimary("a")
+          .withStandby("b")
+          .withStandby("c")
+          .promotion("c", PromotionPriority.MUST_NOT);
+
+  @Test
+  void theNextPrimaryFetchesTheWalAndIsChosenOnlyWhenItIsDetachedAgain() {
+    failOver();
+    assertThat(goalOfB()).isEqualTo(FETCH);
+
+    fetchesAt("1:95", 0);
+    assertThat(goalOfB()).isEqualTo(FETCH);
+
+    fetchesAt("1:100", 0);
+    assertThat(decision()).isEqualTo("CATCHING_UP");
+
+    cluster.candidate("b", "1:100");
+    assertThat(decision()).isEqualTo("b CHOSEN, c WAL_SOURCE");
+  }
+
+  @Test
+  void levelStandbysPayNothing() {
+    failOver().candidate("b", "1:100");
+
+    assertThat(decision()).isEqualTo("b CHOSEN, c EXCLUDED");
+    assertThat(goalOfB()).isEqualTo(new Goal.Detached());
+  }
+
+  @Test
+  void withoutTheSourceTheEvidenceIsMissingAgain() {
+    failOver();
+    fetchesAt("1:95", 0);
+
+    cluster.silent("c", 60_000);
+    assertThat(goalOfB()).isEqualTo(new Goal.Detached());
+    cluster.candidate("b", "1:95");
+    assertThat(decision()).isEqualTo("OLD_PRIMARY_NOT_FENCED");
+
+    cluster.silent("c", 0);
+    assertThat(goalOfB()).isEqualTo(FETCH);
+  }
+
+  @Test
+  void aStalledCatchUpGoesOnIfNothingElseIsSafe() {
+    failOver();
+    fetchesAt("1:90", 60_000);
+
+    assertThat(goalOfB()).isEqualTo(FETCH);
+  }
+
+  @Test
+  void otherwiseTheSourceIsPromoted() {
+    cluster.promotion("c", PromotionPriority.PREFER_NOT);
+    failOver();
+    fetchesAt("1:90", 9_999);
+    assertThat(goalOfB()).isEqualTo(FETCH);
+
+    fetchesAt("1:90", 10_000);
+    assertThat(goalOfB()).isEqualTo(new Goal.Detached());
+    assertThat(decision()).as("b is evidence only when it is detached").isEqualTo("CATCHING_UP");
+
+    cluster.candidate("b", "1:90");
+    assertThat(decision()).isEqualTo("c CHOSEN, b BEHIND");
+  }
+
+  @Test
+  void walThatNoCommitNeedsIsGivenUpSoon() {
+    cluster.pendingRule(1, "b").activate();
+    failOver();
+    fetchesAt("1:90", 2_000);
+    assertThat(goalOfB()).isEqualTo(new Goal.Detached());
+
+    cluster.candidate("b", "1:90");
+    assertThat(decision()).isEqualTo("b CHOSEN, c LEFT_AHEAD");
+  }
+
+  @Test
+  void aDelayedStandbyIsNotPromotedForItsWal() {
+    cluster.promotion("c", PromotionPriority.NEUTRAL);
+    failOver().sees("c", aStandby().delayed().build());
+
+    assertThat(goalOfB()).isEqualTo(FETCH);
+  }
+
+  @Test
+  void theQuickestAgentDoesNotBeatTheTags() {
+    cluster
+        .promotion("c", PromotionPriority.PREFER_NOT)
+        .withStandby("d")
+        .promotion("d", PromotionPriority.PREFER_NOT)
+        .pendingRule(1, "c d")
+        .activate();
+    cluster.begin().unheard("a").candidate("c", "1:100").candidate("d", "1:100");
+    assertThat(decision()).isEqualTo("WAITING_FOR_CANDIDATES");
+
+    cluster.given(v -> v.operationMillis(2_000));
+    assertThat(decision()).isEqualTo("c CHOSEN, d EQUAL");
+  }
+
+  private ClusterBuilder failOver() {
+    return cluster.begin().unheard("a").candidate("b", "1:90").candidate("c", "1:100");
+  }
+
+  /** Lets b report this position twice, so many milliseconds apart. */
+  private void fetchesAt(String position, long millis) {
+    cluster.memory("b", m -> m.goal(FETCH));
+    cluster.sees(
+        "b",
+        aStandby()
+            .at(position)
+            .streamingFrom(ObservedServer.Upstream.forCatchUp(ClusterBuilder.address("c")))
+            .build());
+    AgentReport report = cluster.view().report(B).orElseThrow();
+    MonoTime first = ViewBuilder.NOW.minusMillis(millis);
+    cluster.given(v ->
+        v.progress(
+            "b",
+            StreamProgress.unknown(first)
+                .after(report, Lsn.ZERO, Policy.QUORUM, first)
+                .after(report, Lsn.ZERO, Policy.QUORUM, ViewBuilder.NOW)));
+  }
+
+  private Goal goalOfB() {
+    return NodeGoals.of(cluster.view(), B).orElseThrow();
+  }
+
+  private String decision() {
+    return switch (Failover.decide(cluster.view())) {
+      case Decision.Hold(var reason) -> reason.name();
+      case Decision.Commit(var command) ->
+          ((ReplicatedCommand.Choose) command)
+              .choice().ranking().stream()
+                  .map(r -> r.node() + " " + r.standing())
+                  .collect(Collectors.joining(", "));
+    };
+  }
+}

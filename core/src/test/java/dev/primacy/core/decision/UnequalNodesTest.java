@@ -1,0 +1,148 @@
+package dev.primacy.core.decision;
+
+import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.StandbyBuilder.aStandby;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.cluster.RebuildReason;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.Policies;
+import dev.primacy.core.given.Texts;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.preflight.SwitchoverPreflight;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A node that no commit needs holds nothing up, and planned work asks for no missing standby. */
+final class UnequalNodesTest {
+  @Test
+  void aFailoverDoesNotWaitForAStartingNodeThatCouldNotHelp() {
+    ClusterBuilder cluster = withReportingNode().begin().unheard("a").candidate("b", "1:100");
+    cluster.promised("c").sees("c", new ObservedServer.Unresponsive("starting"));
+
+    assertThat(choice(cluster).candidate()).hasToString("b");
+  }
+
+  @Test
+  void theOldPrimaryIsRewoundBeforeANodeThatCannotAcknowledge() {
+    ClusterBuilder cluster = withReportingNode().begin().choosePromotion("b", "1:90", "", 1);
+    cluster.promised("b").primary(p -> p.lineage("1:90 2").at("2:200"));
+    cluster.silent("a", 60_000).candidate("c", "1:100").given(v -> v.operationMillis(9000));
+    assertThat(NodeAdmission.decide(cluster.view())).isInstanceOf(Decision.Hold.class);
+
+    cluster.silent("a", 0).candidate("a", "1:100");
+    assertThat(NodeAdmission.decide(cluster.view()))
+        .isEqualTo(
+            new Decision.Commit(
+                new ReplicatedCommand.OrderRebuild(Texts.node("a"), RebuildReason.DIVERGED, 0)));
+  }
+
+  @Test
+  void aPairStillFallsBackWhileAThirdNodeGetsItsFirstCopy() {
+    ClusterBuilder cluster = pair().withNode("c", new ObservedServer.Absent());
+
+    assertThat(ruleWithoutB(cluster))
+        .isEqualTo(
+            new Decision.Commit(new ReplicatedCommand.ChangeRule(DurabilityRule.NONE_REQUIRED)));
+  }
+
+  @Test
+  void neitherATagNorALostDiskMakesAPairOfThreeNodes() {
+    assertThat(ruleWithoutB(withReportingNode())).isInstanceOf(Decision.Hold.class);
+
+    ClusterBuilder cluster = pair().withStandby("c").pendingRule(1, "b").activate().reenrolled("c");
+    assertThat(ruleWithoutB(cluster.sees("c", new ObservedServer.Absent())))
+        .isInstanceOf(Decision.Hold.class);
+  }
+
+  @Test
+  void aSwitchoverAfterAFallbackAsksForNoMoreStandbysThanBefore() {
+    ClusterBuilder cluster = aCluster(Policies.standbys(2));
+    cluster
+        .withPrimary("a")
+        .withStandby("b")
+        .withStandby("c")
+        .pendingRule(1, "b")
+        .activate()
+        .unheard("c");
+    cluster.apply(
+        new ReplicatedCommand.PrepareSwitchover(
+            new Switchover(Texts.node("a"), Texts.node("b"), "an operator")));
+    cluster.apply(new ReplicatedCommand.StopPrimary(new Epoch(2)));
+    cluster.apply(new ReplicatedCommand.BeginSwitchoverEpoch(Texts.node("b"), Optional.empty()));
+    cluster.promised("a").sees("a", new ObservedServer.Down(false)).candidate("b", "1:100");
+
+    assertThat(choice(cluster).required()).isEqualTo(1);
+  }
+
+  @Test
+  void aSwitchoverIsRefusedIfNoNodeCouldAcknowledgeAfterwards() {
+    assertThat(SwitchoverPreflight.firstProblem(pair().view(), Texts.node("b"))).isEmpty();
+    assertThat(
+            SwitchoverPreflight.firstProblem(pair().neverAcknowledges("a").view(), Texts.node("b")))
+        .isPresent();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"9999, true, false", "10000, true, true", "60000, false, false"})
+  void aDelayIsSuspendedOnlyIfCommitsHaveWaitedLongAndTheTagAllowsIt(
+      long waited, boolean acknowledge, boolean suspended) {
+    ClusterBuilder cluster =
+        pair()
+            .withNode("c", aStandby().delayed().unsettled().build())
+            .given(v -> v.unacknowledged(100, waited));
+    if (!acknowledge) {
+      cluster.neverAcknowledges("c");
+    }
+
+    assertThat(suspendsDelayOfC(cluster)).as("after its start").isEqualTo(suspended);
+    assertThat(suspendsDelayOfC(cluster.admit("c"))).as("with a grant").isEqualTo(suspended);
+    cluster.sees("c", aStandby().delayed().streamingFrom("a:1", "c_3").build());
+    assertThat(suspendsDelayOfC(cluster)).as("once it streams").isFalse();
+  }
+
+  @Test
+  void aRestartedDelayedStandbyReplaysIfAFailoverNeedsItsEvidence() {
+    ClusterBuilder cluster = pair().withStandby("c").begin().unheard("a").candidate("b", "1:100");
+    cluster.promised("c").sees("c", aStandby().delayed().unsettled().build());
+
+    assertThat(suspendsDelayOfC(cluster)).isFalse();
+    assertThat(suspendsDelayOfC(cluster.given(v -> v.operationMillis(10_000)))).isTrue();
+  }
+
+  private static boolean suspendsDelayOfC(ClusterBuilder cluster) {
+    return NodeGoals.of(cluster.view(), Texts.node("c")).orElseThrow().suspendsApplyDelay();
+  }
+
+  private static ClusterBuilder pair() {
+    return aCluster().withPrimary("a").withStandby("b");
+  }
+
+  private static ClusterBuilder withReportingNode() {
+    return pair()
+        .withNode("c", aStandby().build())
+        .neverAcknowledges("c")
+        .promotion("c", PromotionPriority.MUST_NOT)
+        .admit("c");
+  }
+
+  private static Decision ruleWithoutB(ClusterBuilder cluster) {
+    cluster.primary(p -> p.noWalsender(cluster.grant("b").applicationName()));
+    return DurabilityRuleUpdater.decide(
+        cluster.missing("b", 60_000).given(v -> v.shortFor(60_000)).view());
+  }
+
+  private static PrimaryChoice choice(ClusterBuilder cluster) {
+    Decision decision = Failover.decide(cluster.view());
+    assertThat(decision).isInstanceOf(Decision.Commit.class);
+    return ((ReplicatedCommand.Choose) ((Decision.Commit) decision).command()).choice();
+  }
+}

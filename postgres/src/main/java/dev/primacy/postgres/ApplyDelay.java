@@ -1,0 +1,46 @@
+package dev.primacy.postgres;
+
+import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.process.Libc;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Suspends and restores a standby's {@code recovery_min_apply_delay}. The override and the value
+ * that it replaces stand in the same file, so a restarted agent can always restore it.
+ */
+public record ApplyDelay(LocalInstance instance) {
+  private static final Logger LOGGER = LoggerFactory.getLogger(ApplyDelay.class);
+  private static final String SETTING = "recovery_min_apply_delay";
+  // Its value is empty if the delay comes from another file than postgresql.auto.conf.
+  private static final String SAVED = "primacy.suspended_apply_delay";
+
+  public boolean isSuspended() throws IOException {
+    return instance.directory().autoConf().value(SAVED).isPresent();
+  }
+
+  /** Changes the file and reloads the server, unless it is as wanted already. */
+  public void setSuspended(boolean wanted) throws IOException {
+    AutoConf file = instance.directory().autoConf();
+    Optional<String> saved = file.value(SAVED);
+    if (wanted && saved.isEmpty()) {
+      load(file.with(Map.of(SAVED, file.value(SETTING).orElse(""), SETTING, "0")));
+      LOGGER.warn(
+          "recovery_min_apply_delay is suspended until this standby has caught up, because writes may need it");
+    } else if (!wanted && saved.isPresent()) {
+      AutoConf without = file.without(List.of(SAVED, SETTING));
+      load(saved.get().isEmpty() ? without : without.with(Map.of(SETTING, saved.get())));
+      LOGGER.info("recovery_min_apply_delay applies again");
+    }
+  }
+
+  private void load(AutoConf file) throws IOException {
+    DurableFiles.write(instance.directory().autoConfFile(), file.text());
+    instance.postmaster().ifPresent(postmaster -> postmaster.signal(Libc.SIGHUP));
+  }
+}
