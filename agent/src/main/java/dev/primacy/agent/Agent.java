@@ -58,6 +58,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,6 +77,8 @@ public final class Agent implements AutoCloseable {
 
   // With the limits of HostShutdown, they must be shorter than TimeoutStopSec of the systemd unit.
   private static final Duration FOR_MANAGERS = Duration.ofSeconds(15);
+  // A manager may restart together with this agent, and be needed for a majority.
+  private static final Duration FOR_RESTARTING_MANAGERS = Duration.ofSeconds(60);
   private static final Duration FOR_SERVER_END = Duration.ofSeconds(10);
   private static final Duration INTERVAL = Duration.ofMillis(20);
 
@@ -146,7 +149,7 @@ public final class Agent implements AutoCloseable {
     InstrumentedLocalServer measured = new InstrumentedLocalServer(server, metrics);
     long instance = new SecureRandom().nextLong();
     LeaseFile file = new LeaseFile(postgres.stateDir());
-    Optional<Lease> lease = file.load();
+    Optional<Lease> lease = file.takeOver();
     NodeController controller =
         new NodeController(
             settings.node(), settings.settings(), loadMemory(postgres.stateDir()), lease, instance);
@@ -161,7 +164,7 @@ public final class Agent implements AutoCloseable {
                 () -> primary,
                 path -> path.toFile().getUsableSpace()));
     leases = new LeaseTimer(file, () -> server.postgres().quit());
-    leases.keep(controller.lease());
+
     watchdog = settings.watchdog().map(given -> new HostWatchdog(given, controller.lease()));
     loop =
         new AgentLoopThread(
@@ -171,6 +174,7 @@ public final class Agent implements AutoCloseable {
             leases,
             watchdog,
             this::publish,
+            new FollowerCheck(() -> server.postgres().settings(), this::post)::ask,
             () -> ended.complete(new End("its state file has appeared", true)),
             onIteration);
     Hello hello =
@@ -321,7 +325,8 @@ public final class Agent implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    disarmWatchdog();
+    disarmWatchdog(FOR_RESTARTING_MANAGERS);
+    awaitRenewal();
     loop.stop();
     links.close();
     scheduler.shutdownNow();
@@ -348,7 +353,7 @@ public final class Agent implements AutoCloseable {
     HostShutdown.handOver(
         () -> lastReport.map(AgentGauges.TimedReport::report),
         () -> ManagerLink.handOver(links.all(), settings.cluster(), settings.node()));
-    disarmWatchdog();
+    disarmWatchdog(FOR_MANAGERS);
     loop.stop();
     control.join();
     HostShutdown.stop(server);
@@ -359,23 +364,34 @@ public final class Agent implements AutoCloseable {
    * Disarms the watchdog before a planned end of the agent. The managers must first record that it
    * no longer backs the lease. Without their answer, only the end of PostgreSQL makes that safe.
    */
-  private void disarmWatchdog() throws IOException {
+  private void disarmWatchdog(Duration limit) throws IOException {
     watchdog.ifPresent(HostWatchdog::leave);
-    if (awaitDisarmed(FOR_MANAGERS)) {
+    if (await(limit, this::isDisarmed)) {
       return;
     }
     LOGGER.error(
         "the managers have not confirmed that the agent may disarm the watchdog, so PostgreSQL is"
             + " stopped and writes fail until a primary is chosen again");
     server.postgres().quit();
-    if (!awaitDisarmed(FOR_SERVER_END)) {
+    if (!await(FOR_SERVER_END, this::isDisarmed)) {
       LOGGER.error("PostgreSQL does not end, so the watchdog will reset this host");
     }
   }
 
-  private boolean awaitDisarmed(Duration limit) throws IOException {
+  /**
+   * Waits until an overdue lease is renewed, or has stopped the server. The next agent gets time to
+   * start, which must not let a primary go on that is already cut off.
+   */
+  private void awaitRenewal() throws IOException {
+    Optional<Lease> overdue = leases.overdue();
+    if (overdue.isPresent()) {
+      var _ = await(FOR_MANAGERS, () -> !control.isAlive() || !leases.overdue().equals(overdue));
+    }
+  }
+
+  private static boolean await(Duration limit, BooleanSupplier condition) throws IOException {
     try {
-      return Deadline.in(limit).await(INTERVAL, this::isDisarmed);
+      return Deadline.in(limit).await(INTERVAL, condition::getAsBoolean);
     } catch (SQLException e) {
       throw new IOException(e);
     }
@@ -393,6 +409,10 @@ public final class Agent implements AutoCloseable {
 
   private void requestCommit() {
     commits.request();
+  }
+
+  private void post(AgentEvent event) {
+    loop.post(event);
   }
 
   private void wakeLoop() {

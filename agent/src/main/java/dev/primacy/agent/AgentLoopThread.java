@@ -47,6 +47,7 @@ final class AgentLoopThread implements Runnable {
   private final LeaseTimer leases;
   private final Optional<HostWatchdog> watchdog;
   private final Consumer<AgentReport> publish;
+  private final Consumer<AgentAction.AskNodes> askNodes;
   private final Runnable onStateFileFound;
   private final Runnable onIteration;
   private final BlockingQueue<AgentEvent> inbox = new ArrayBlockingQueue<>(INBOX);
@@ -77,6 +78,7 @@ final class AgentLoopThread implements Runnable {
       LeaseTimer leases,
       Optional<HostWatchdog> watchdog,
       Consumer<AgentReport> publish,
+      Consumer<AgentAction.AskNodes> askNodes,
       Runnable onStateFileFound,
       Runnable onIteration) {
     this.loop = loop;
@@ -85,6 +87,7 @@ final class AgentLoopThread implements Runnable {
     this.leases = leases;
     this.watchdog = watchdog;
     this.publish = publish;
+    this.askNodes = askNodes;
     this.onStateFileFound = onStateFileFound;
     this.onIteration = onIteration;
   }
@@ -170,6 +173,7 @@ final class AgentLoopThread implements Runnable {
         leases.keep(lease);
         watchdog.ifPresent(device -> device.keep(lease));
       }
+      case AgentAction.AskNodes round -> askNodes.accept(round);
       case AgentAction.WakeAt(MonoTime time) -> wakeAt = time;
     }
   }

@@ -88,6 +88,7 @@ final class AgentLoopThreadTest {
             leases,
             Optional.empty(),
             reports::add,
+            _ -> {},
             () -> end.complete(new AssertionError("its state file was replaced")),
             () -> {
               turns.incrementAndGet();

@@ -54,6 +54,21 @@ public final class LeaseFile {
     }
   }
 
+  /**
+   * Reads the lease for a starting agent, and marks it as inherited on disk. Otherwise an agent
+   * that fails again and again would get time to start each time, and never stop its server.
+   */
+  public Optional<Lease> takeOver() throws IOException {
+    Optional<Lease> found = load();
+    Optional<Lease> marked = found.map(Lease::asInherited);
+    try {
+      save(marked);
+      return found;
+    } catch (IOException e) {
+      return marked;
+    }
+  }
+
   /** Saves the lease, or deletes the file if there is no lease. */
   public void save(Optional<Lease> lease) throws IOException {
     if (lease.isEmpty()) {

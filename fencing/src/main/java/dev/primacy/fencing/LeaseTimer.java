@@ -55,6 +55,11 @@ public final class LeaseTimer implements AutoCloseable {
     });
   }
 
+  /** Returns the lease if it should have been renewed by now. */
+  public Optional<Lease> overdue() {
+    return kept.filter(lease -> lease.isOverdue(now()));
+  }
+
   private void save(Optional<Lease> lease) {
     if (!lease.equals(kept)) {
       return; // a newer lease is saved next
@@ -78,7 +83,7 @@ public final class LeaseTimer implements AutoCloseable {
       return;
     }
     LOGGER.error(
-        "no manager renewed the lease in time, so PostgreSQL is stopped and writes fail; a primary"
+        "no manager renewed the lease in time, and not all other nodes confirmed this primary, so PostgreSQL is stopped and writes fail; a primary"
             + " is chosen again when a majority of the managers answers");
     try {
       quit.run();
@@ -95,6 +100,11 @@ public final class LeaseTimer implements AutoCloseable {
   @Override
   public void close() {
     clock.shutdownNow();
-    disk.shutdownNow();
+    disk.shutdown();
+    try {
+      var _ = disk.awaitTermination(1, TimeUnit.SECONDS); // the next agent needs the last renewal
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

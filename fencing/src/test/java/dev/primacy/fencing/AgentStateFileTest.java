@@ -68,6 +68,7 @@ class AgentStateFileTest {
             Optional.empty(),
             Optional.of(Duration.ofSeconds(30)),
             true,
+            List.of(),
             List.of()),
         new Goal.BePrimary(
             new Epoch(6),
@@ -98,6 +99,7 @@ class AgentStateFileTest {
                 Optional.empty(),
                 Optional.of(Duration.ofMillis(1_500)),
                 true,
+                List.of(),
                 List.of()),
             77),
         new Goal.StopPrimary(),

@@ -68,6 +68,7 @@ final class HostWatchdogIT {
                 watchdog,
                 Optional.empty(),
                 false,
+                List.of(),
                 List.of()))
         .build();
   }

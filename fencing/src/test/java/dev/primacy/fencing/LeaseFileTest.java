@@ -68,4 +68,11 @@ final class LeaseFileTest {
     Files.writeString(directory.resolve("lease"), "primacy agent lease 1\none\n7\nx\n5\n");
     assertThat(file.load()).isEmpty();
   }
+
+  @Test
+  void onlyTheFirstAgentFindsItAsItWasGranted() throws IOException {
+    file.save(Optional.of(LEASE));
+    assertThat(file.takeOver()).hasValue(LEASE);
+    assertThat(file.takeOver()).hasValue(LEASE.asInherited());
+  }
 }

@@ -13,10 +13,12 @@ import dev.primacy.api.v1.Goal.Rebuild;
 import dev.primacy.api.v1.Goal.StopPrimary;
 import dev.primacy.api.v1.Goal.Stopped;
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.order.CloneOptions;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.Lease;
+import dev.primacy.core.order.NodeToAsk;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.order.RecordCopy;
@@ -204,7 +206,15 @@ public final class OrderMapper {
             ? Optional.of(Duration.ofNanos(primary.getIsolationLimitNanos()))
             : Optional.empty(),
         primary.getRemoteApply(),
-        primary.getSkippedList().stream().map(ValueMapper::read).toList());
+        primary.getSkippedList().stream().map(ValueMapper::read).toList(),
+        primary.getNodesList().stream().map(OrderMapper::read).toList());
+  }
+
+  private static NodeToAsk read(dev.primacy.api.v1.Goal.NodeToAsk node) {
+    return new NodeToAsk(
+        new NodeId(node.getNode()),
+        node.getAddress(),
+        node.hasGrant() ? Optional.of(ValueMapper.read(node.getGrant())) : Optional.empty());
   }
 
   private static Goal read(BeStandby standby) {
@@ -222,6 +232,10 @@ public final class OrderMapper {
 
   private static BePrimary write(Goal.BePrimary primary) {
     var builder = BePrimary.newBuilder();
+    for (NodeToAsk node : primary.nodes()) {
+      var added = builder.addNodesBuilder().setNode(node.node().name()).setAddress(node.address());
+      node.grant().map(ValueMapper::write).ifPresent(added::setGrant);
+    }
     primary.skipped().forEach(skipped -> builder.addSkipped(ValueMapper.write(skipped)));
     primary.isolationLimit().map(Duration::toNanos).ifPresent(builder::setIsolationLimitNanos);
     primary.lease().map(Duration::toMillis).ifPresent(builder::setLeaseMillis);

@@ -19,6 +19,7 @@ import dev.primacy.core.order.CloneOptions;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.Lease;
+import dev.primacy.core.order.NodeToAsk;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.order.RecordCopy;
@@ -67,8 +68,10 @@ class RoundTripTest {
             Optional.of(Duration.ofSeconds(30)),
             true,
             List.of(
-                new OrderedTimeline(
-                    new Timeline(2, 9), new Position(Timeline.FIRST, new Lsn(96))))),
+                new OrderedTimeline(new Timeline(2, 9), new Position(Timeline.FIRST, new Lsn(96)))),
+            List.of(
+                new NodeToAsk(N1, "a:5432", Optional.empty()),
+                new NodeToAsk(grant.node(), "b:5432", Optional.of(grant)))),
         new Goal.BePrimary(
             new Epoch(6),
             PrimaryEpoch.Origin.REINSTATED,
@@ -117,7 +120,10 @@ class RoundTripTest {
                 true,
                 List.of(
                     new OrderedTimeline(
-                        new Timeline(2, 9), new Position(Timeline.FIRST, new Lsn(96))))),
+                        new Timeline(2, 9), new Position(Timeline.FIRST, new Lsn(96)))),
+                List.of(
+                    new NodeToAsk(N1, "a:5432", Optional.empty()),
+                    new NodeToAsk(grant.node(), "b:5432", Optional.of(grant)))),
             77),
         new Goal.StopPrimary(),
         new Goal.Rebuild(

@@ -2,11 +2,14 @@ package dev.primacy.agent.copy;
 
 import dev.primacy.agent.tls.ServerNames;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.TextWithAnyBytes;
+import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ConnInfo;
@@ -178,6 +181,32 @@ public final class CopySource {
       throws SQLException, IOException {
     try (Connection connection = connect()) {
       return Queries.all(connection, sql, reader);
+    }
+  }
+
+  /**
+   * Returns the upstream that the source is set to follow; empty unless it is a standby. The role
+   * may not see {@code primary_conninfo}, but it may read the file. An agent reports its standby as
+   * detached only if that file names no upstream.
+   */
+  public Optional<Upstream> upstream() throws SQLException, IOException {
+    String sql = "select pg_read_binary_file('postgresql.auto.conf') where pg_is_in_recovery()";
+    try (Connection connection = connectEvenIfFull()) {
+      return Queries.all(connection, sql, row -> TextWithAnyBytes.decode(row.getBytes(1))).stream()
+          .findFirst()
+          .flatMap(text -> AutoConf.parse(text).value(OwnedSettings.PRIMARY_CONNINFO))
+          .flatMap(ConnInfo::upstream);
+    }
+  }
+
+  private Connection connectEvenIfFull() throws SQLException, IOException {
+    try {
+      return connect();
+    } catch (SQLException e) {
+      if (!SuperuserSession.lacksRoom(e)) {
+        throw e;
+      }
+      return connectAsWalsender();
     }
   }
 

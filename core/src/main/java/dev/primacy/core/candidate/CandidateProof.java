@@ -2,6 +2,7 @@ package dev.primacy.core.candidate;
 
 import static dev.primacy.core.safeguard.Safeguard.ASYNC_FLOOR;
 import static dev.primacy.core.safeguard.Safeguard.COMPLETENESS_BEFORE_CHOICE;
+import static dev.primacy.core.safeguard.Safeguard.DETACHED_NODE_KNOWN_TO_PRIMARY;
 import static dev.primacy.core.safeguard.Safeguard.FENCE_BEFORE_CHOICE;
 import static dev.primacy.core.safeguard.Safeguard.HOST_OFF_IS_CONFIRMED;
 import static dev.primacy.core.safeguard.Safeguard.LEASE_KNOWN_TO_PRIMARY;
@@ -192,7 +193,13 @@ public final class CandidateProof {
             && safeguards.isOn(WAIT_FOR_LEASE_EXPIRY);
     return awaited
         ? view.isLeaseOver(node) && !OperatorEvidence.isSeenAlive(view, node)
-        : !view.judgement().reachedByOthers();
+        : !view.judgement().reachedByOthers() && canEndLease(node);
+  }
+
+  /** A primary can extend its lease until one of the nodes that it asks has detached. */
+  private boolean canEndLease(NodeId primary) {
+    return candidates.stream().anyMatch(c -> view.state().isAskedBy(primary, c.node()))
+        || safeguards.isOff(DETACHED_NODE_KNOWN_TO_PRIMARY);
   }
 
   /** Whether all fencing evidence is there, except that a lease must still expire. */

@@ -206,6 +206,18 @@ public record ClusterState(
         && asyncRules(primary).allMatch(r -> r.lease().flatMap(LeaseTerms::watchdog).isPresent());
   }
 
+  /**
+   * Whether the primary certainly asks this node before it extends its lease without managers. Each
+   * order names all nodes, and the primary has accepted an order with one of its rules.
+   */
+  public boolean isAskedBy(NodeId primary, NodeId node) {
+    return !node.equals(primary)
+        && nodes
+            .find(node)
+            .filter(n -> asyncRules(primary).allMatch(r -> n.registrationIndex() < r.number()))
+            .isPresent();
+  }
+
   private Stream<LoggedDurabilityRule> asyncRules(NodeId primary) {
     return primaryEpochs.stream()
         .filter(r -> r.primary().equals(primary))

@@ -113,7 +113,10 @@ public final class Controller {
   /** Handles one input, and leaves the actions to {@link #next}. */
   public void take(ControllerInput input, MonoTime now) {
     switch (input) {
-      case Reported(var report) -> observations.reported(report, state, now);
+      case Reported(var report) -> {
+        observations.reported(report, state, now);
+        leases.noteReport(report, state, now);
+      }
       case Connection(var node, var open, var duplicate) -> connection(node, open, duplicate);
       case Probed(var node, var probe) -> observations.probed(node, probe);
       case Asked(var node, var standby, var answer) ->
@@ -157,7 +160,7 @@ public final class Controller {
 
   /** Returns everything that a decision depends on now. Status and explanations use it, too. */
   public ClusterView view(MonoTime now) {
-    return observations.view(state, leases.ends(state), fences, now);
+    return observations.view(state, leases.ends(state, now), fences, now);
   }
 
   private void connection(NodeId node, boolean open, boolean duplicate) {
@@ -167,6 +170,7 @@ public final class Controller {
 
   private void moveTo(ClusterState committed, MonoTime now) {
     observations.stateChanged(state, committed, now);
+    leases.noteChange(state, committed);
     if (!state.operation().equals(committed.operation()) || committed.isPaused()) {
       fences.forget();
     }

@@ -1,5 +1,7 @@
 package dev.primacy.core.control;
 
+import static dev.primacy.core.safeguard.Safeguard.DETACHED_NODE_KNOWN_TO_PRIMARY;
+import static dev.primacy.core.safeguard.Safeguard.LEASE_COUNTS_FROM_DETACH;
 import static dev.primacy.core.safeguard.Safeguard.LEASE_KNOWN_TO_PRIMARY;
 import static dev.primacy.core.safeguard.Safeguard.NEW_LEADER_ASSUMES_LEASE;
 import static dev.primacy.core.safeguard.Safeguard.WAIT_FOR_LONGEST_LEASE;
@@ -8,12 +10,16 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -39,6 +45,8 @@ final class Leases {
   private final Safeguards safeguards;
   private final SortedMap<NodeId, Lease> granted = new TreeMap<>();
   private final SortedMap<NodeId, MonoTime> answered = new TreeMap<>();
+  // When each node was first seen detached while the next primary is being chosen.
+  private final SortedMap<NodeId, MonoTime> detached = new TreeMap<>();
   private Optional<MonoTime> leadsSince = Optional.empty();
 
   Leases(Safeguards safeguards) {
@@ -50,6 +58,24 @@ final class Leases {
     leadsSince = since;
     granted.clear();
     answered.clear();
+  }
+
+  /** Notes when a node has stopped confirming to the old primary that it follows. */
+  void noteReport(AgentReport report, ClusterState state, MonoTime now) {
+    if (!report.hasPromised(state)) {
+      detached.remove(report.node());
+    } else if (state.operation() instanceof ChoosingPrimary
+        && report.memory().goal() instanceof Goal.Detached
+        && report.server() instanceof ObservedServer.Standby standby
+        && standby.isDetached()) {
+      detached.putIfAbsent(report.node(), now);
+    }
+  }
+
+  void noteChange(ClusterState from, ClusterState to) {
+    if (!from.primaryEpochs().equals(to.primaryEpochs())) {
+      detached.clear();
+    }
   }
 
   static Duration renewal(ClusterState state) {
@@ -100,8 +126,11 @@ final class Leases {
    * leader grants a lease only after it has committed an entry that it proposed after the request.
    * That is impossible once a successor is elected. So every earlier lease was asked for before
    * this leadership began, and it is safe to count from then.
+   *
+   * <p>The primary extends its lease itself while all other nodes follow it. So the end moves on
+   * with {@code now} until one of them has detached.
    */
-  SortedMap<NodeId, MonoTime> ends(ClusterState state) {
+  SortedMap<NodeId, MonoTime> ends(ClusterState state, MonoTime now) {
     SortedMap<NodeId, MonoTime> ends = new TreeMap<>();
     if (leadsSince.isEmpty()) {
       return ends;
@@ -120,8 +149,23 @@ final class Leases {
       }
       MonoTime last = answered.getOrDefault(node, leadsSince.get());
       boolean waits = safeguards.isOn(NEW_LEADER_ASSUMES_LEASE) || answered.containsKey(node);
-      terms.ifPresent(t -> ends.put(node, waits ? last.plus(t.withMargin()) : last));
+      terms.ifPresent(t -> {
+        MonoTime ofGrant = waits ? last.plus(t.withMargin()) : last;
+        MonoTime ofExtension = followedUntil(state, node, now).plus(t.afterDetach());
+        boolean extended =
+            ofGrant.isBefore(ofExtension) && safeguards.isOn(LEASE_COUNTS_FROM_DETACH);
+        ends.put(node, extended ? ofExtension : ofGrant);
+      });
     }
     return ends;
+  }
+
+  private MonoTime followedUntil(ClusterState state, NodeId primary, MonoTime now) {
+    return detached.entrySet().stream()
+        .filter(e ->
+            state.isAskedBy(primary, e.getKey())
+                || safeguards.isOff(DETACHED_NODE_KNOWN_TO_PRIMARY))
+        .map(Map.Entry::getValue)
+        .reduce(now, (one, other) -> one.isBefore(other) ? one : other);
   }
 }

@@ -91,13 +91,21 @@ final class DurabilityRuleUpdater {
     }
     // A watchdog is added last, to the only rule. If the agent disarms it meanwhile and never
     // loads that rule, there is still room for one without a watchdog.
-    if (lacksOnlyWatchdog && !needsNewRule && view.isPrimaryReportCurrent()) {
+    if ((lacksOnlyWatchdog || (lease.isPresent() && hasNewNode()))
+        && !needsNewRule
+        && view.isPrimaryReportCurrent()) {
       return new Commit(new ChangeRule(wanted, armed));
     }
     return new Hold(
         newest.rule().syncStandbys().size() < view.state().policy().required()
             ? NoActionReason.TOO_FEW_SYNC_STANDBYS
             : NoActionReason.NOTHING_TO_DO);
+  }
+
+  /** Loading the same rule again shows that a leased primary has heard of a new node. */
+  private boolean hasNewNode() {
+    return view.state().nodes().byId().values().stream()
+        .anyMatch(node -> node.registrationIndex() > primaryEpoch.newestRule().number());
   }
 
   /**

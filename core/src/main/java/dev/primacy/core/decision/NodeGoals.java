@@ -27,6 +27,7 @@ import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.order.CloneOptions;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.NodeToAsk;
 import dev.primacy.core.preflight.AdoptionPreflight;
 import dev.primacy.core.preflight.ReleasePreflight;
 import dev.primacy.core.view.ClusterView;
@@ -465,7 +466,17 @@ public final class NodeGoals {
         state.lease(primaryEpoch.primary()).flatMap(LeaseTerms::watchdog),
         state.policy().isolationLimitInForce(),
         state.policy().remoteApply(),
-        TimelineNumbers.skippedBy(state, primaryEpoch));
+        TimelineNumbers.skippedBy(state, primaryEpoch),
+        state.isLeased(primaryEpoch.primary()) ? nodesToAsk(state) : List.of());
+  }
+
+  /** Leaves no node out, because {@link ClusterState#isAskedBy} relies on that. */
+  private static List<NodeToAsk> nodesToAsk(ClusterState state) {
+    return state.nodes().byId().entrySet().stream()
+        .map(e ->
+            new NodeToAsk(
+                e.getKey(), e.getValue().settings().replicationAddress(), e.getValue().grant()))
+        .toList();
   }
 
   private static Goal beStandby(ClusterView view, SyncStandbyGrant grant) {

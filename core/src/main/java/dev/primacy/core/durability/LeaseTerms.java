@@ -1,6 +1,8 @@
 package dev.primacy.core.durability;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -23,6 +25,9 @@ public record LeaseTerms(
   /** The time for an election of the managers and for one renewal. */
   private static final Duration TO_RENEW = Duration.ofMillis(2800);
 
+  /** A failover waits for an extension after its delay, so this must not grow with the delay. */
+  private static final Duration LONGEST_EXTENSION = Duration.ofSeconds(5);
+
   public static final LeaseTerms DEFAULT =
       new LeaseTerms(Duration.ofSeconds(5), Duration.ofMillis(500));
 
@@ -44,7 +49,26 @@ public record LeaseTerms(
   }
 
   public Duration renewal() {
+    return renewalOf(length);
+  }
+
+  public static Duration renewalOf(Duration length) {
     return Duration.ofNanos(length.toNanos() / RENEWALS);
+  }
+
+  /** How long a lease of this length lasts at least, after all other nodes were seen to follow. */
+  public static Duration extensionOf(Duration length) {
+    return length.compareTo(LONGEST_EXTENSION) < 0 ? length : LONGEST_EXTENSION;
+  }
+
+  /** How long the managers wait after a node has detached, and so prevents further extensions. */
+  public Duration afterDetach() {
+    return withMargin().minus(length).plus(extensionOf(length));
+  }
+
+  /** How long a silent primary is not fenced, if its failover begins after {@code noticed}. */
+  public Duration untilFenced(Duration noticed) {
+    return Collections.max(List.of(withMargin(), noticed.plus(afterDetach())));
   }
 
   /**

@@ -258,7 +258,9 @@ public final class NodeEvents {
       case LEADER_UNPROVEN ->
           Optional.of(warning(node + " cannot go on until a majority of the managers answers"));
       case NO_LEASE ->
-          Optional.of(warning(node + " takes no writes until the managers give it a lease"));
+          Optional.of(
+              warning(
+                  node + " waits for the managers to give it a lease, which it needs for writes"));
       case NO_WATCHDOG ->
           Optional.of(info(node + " waits for the managers to record the state of its watchdog"));
       case DIVERGED ->

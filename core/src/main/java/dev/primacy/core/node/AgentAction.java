@@ -1,7 +1,9 @@
 package dev.primacy.core.node;
 
 import dev.primacy.core.order.Lease;
+import dev.primacy.core.order.NodeToAsk;
 import dev.primacy.core.time.MonoTime;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -37,6 +39,12 @@ public sealed interface AgentAction {
    * the lease expires, even if the loop is waiting for something else.
    */
   record KeepLease(Optional<Lease> lease) implements AgentAction {}
+
+  /**
+   * Ask these nodes, beside the loop, whether they still follow this primary. Send {@link
+   * AgentEvent.AllNodesFollow} if all do.
+   */
+  record AskNodes(List<NodeToAsk> nodes, MonoTime asked) implements AgentAction {}
 
   /** Send {@link AgentEvent.TimePassed} at this time. Each request replaces the one before. */
   record WakeAt(MonoTime time) implements AgentAction {}

@@ -1,6 +1,7 @@
 package dev.primacy.core.node;
 
 import dev.primacy.core.order.Order;
+import dev.primacy.core.time.MonoTime;
 
 /** An event that the agent's loop reacts to. */
 public sealed interface AgentEvent {
@@ -29,4 +30,7 @@ public sealed interface AgentEvent {
    * @param done whether the effect is known to be done, as {@link LocalServer#perform} returns it
    */
   record EffectFinished(boolean done) implements AgentEvent {}
+
+  /** Answers {@link AgentAction.AskNodes}: each node followed this primary after {@code asked}. */
+  record AllNodesFollow(MonoTime asked) implements AgentEvent {}
 }

@@ -73,6 +73,7 @@ public final class AgentLoop {
   private final Pace pace;
   private final Retries retries = new Retries();
 
+  private boolean begun;
   private boolean observing;
   private MonoTime observationBegan = new MonoTime(0);
   // Whether the current observation began before the last effect ended. It may have seen the old or
@@ -102,7 +103,7 @@ public final class AgentLoop {
   private boolean isRelaxed;
   private OrderStamp newest = OrderStamp.NONE;
   private Optional<AgentReport> published = Optional.empty();
-  private Optional<Lease> kept;
+  private Optional<Lease> kept = Optional.empty();
 
   /**
    * @param controller decides each step of the node; only this loop may use it from now on
@@ -111,13 +112,17 @@ public final class AgentLoop {
     this.controller = controller;
     this.safeguards = controller.safeguards();
     this.pace = pace;
-    this.kept = controller.lease();
   }
 
   /** Takes one event, and returns the actions to carry out, in this order. */
   public List<AgentAction> on(AgentEvent event, MonoTime now) {
     List<AgentAction> actions = new ArrayList<>();
+    if (!begun) {
+      begun = true;
+      controller.begin(now);
+    }
     switch (event) {
+      case AgentEvent.AllNodesFollow(MonoTime asked) -> controller.extendLease(asked, now);
       case OrderReceived(Order order) -> take(order, now);
       case ManagerHeard _ -> controller.managerHeard();
       case ServerChanged _ -> observeSoon = true;
@@ -128,6 +133,7 @@ public final class AgentLoop {
           actOn(facts, now, actions);
         }
         tooEarly = false;
+        controller.askNodesIfDue(facts.server(), now).ifPresent(actions::add);
       }
       case MemorySaved _ -> saved(now, actions);
       case EffectFinished(boolean done) -> finished(done, now, actions);

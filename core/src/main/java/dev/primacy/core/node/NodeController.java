@@ -9,6 +9,7 @@ import static dev.primacy.core.safeguard.Safeguard.WAIT_FOR_DATA_DIRECTORY;
 
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
@@ -31,6 +32,7 @@ import dev.primacy.core.node.ObservedServer.Unusable;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.Lease;
+import dev.primacy.core.order.NodeToAsk;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
@@ -70,6 +72,8 @@ public final class NodeController {
   private AgentMemory memory;
   private Optional<Order> offered = Optional.empty();
   private Optional<Lease> lease;
+  private boolean hasTimeToStart;
+  private Optional<MonoTime> askNodesAt = Optional.empty();
   private final LeadershipProofs proofs;
 
   // The start of the server in which this agent attached the standby itself, or found it attached
@@ -139,6 +143,51 @@ public final class NodeController {
     isolation.end();
   }
 
+  /**
+   * Gives a new process the length of one lease to have the lease renewed. The server has run
+   * without an agent until now, and a slow start is no reason to stop it.
+   *
+   * <p>Where the managers rely on a watchdog, the lease must end on time even without an agent.
+   */
+  void begin(MonoTime now) {
+    hasTimeToStart =
+        lease.filter(held -> !held.isInherited()).isPresent()
+            && primaryGoal().filter(goal -> goal.leased() && goal.watchdog().isEmpty()).isPresent();
+    if (hasTimeToStart) {
+      inheritLease(now);
+    }
+  }
+
+  private void inheritLease(MonoTime now) {
+    lease =
+        primaryGoal()
+            .flatMap(Goal.BePrimary::lease)
+            .map(length -> new Lease(agentIncarnation, now, length).asInherited());
+  }
+
+  /** Returns the question to the other nodes, if no manager has renewed the lease in time. */
+  Optional<AgentAction.AskNodes> askNodesIfDue(ObservedServer server, MonoTime now) {
+    List<NodeToAsk> all = primaryGoal().map(Goal.BePrimary::nodes).orElse(List.of());
+    if (all.isEmpty()
+        || !(server instanceof Primary || server instanceof Unresponsive)
+        || lease.filter(held -> held.isOverdue(now) && !held.isOver(now)).isEmpty()
+        || askNodesAt.filter(now::isBefore).isPresent()) {
+      return Optional.empty();
+    }
+    askNodesAt =
+        lease.map(held -> now.plus(LeaseTerms.renewalOf(LeaseTerms.extensionOf(held.length()))));
+    return Optional.of(
+        new AgentAction.AskNodes(all.stream().filter(n -> !n.node().equals(node)).toList(), now));
+  }
+
+  /**
+   * Extends the lease, because every other node still followed after {@code asked}. A failover
+   * detaches one of them first, and then waits for such an extension.
+   */
+  void extendLease(MonoTime asked, MonoTime now) {
+    lease = lease.map(held -> held.isOver(now) ? held : held.extended(agentIncarnation, asked));
+  }
+
   /** Takes an order. The next observation of the server decides whether the agent obeys it. */
   public void offer(Order order, MonoTime now) {
     managerHeard();
@@ -163,14 +212,14 @@ public final class NodeController {
   private boolean isUsable(Lease granted, MonoTime now) {
     boolean tighter =
         lease
-            .map(held -> held.isLongerThan(granted.length()))
+            .map(held -> held.isInherited() || held.isLongerThan(granted.length()))
             .orElseGet(() -> primaryGoal().filter(goal -> !goal.leased()).isPresent());
     return !granted.isOver(tighter ? now.plus(granted.length().dividedBy(2)) : now);
   }
 
   private boolean isNewer(Lease granted) {
     return granted.agent() == agentIncarnation
-        && lease.filter(l -> granted.asked().since(l.asked()).isNegative()).isEmpty();
+        && lease.filter(l -> !l.isInherited() && granted.asked().isBefore(l.asked())).isEmpty();
   }
 
   /** The report that belongs to the facts that {@link #next} was last given. */
@@ -209,6 +258,9 @@ public final class NodeController {
     if (!adopted) {
       adopted = true;
       attachedIncarnation = facts.incarnation();
+      if (hasTimeToStart && lease.filter(l -> l.isInherited() && !l.isOver(now)).isPresent()) {
+        inheritLease(now); // it could not ask before this first observation, which is a slow one
+      }
     }
     if (memory.isPassive()) {
       return whilePassive(facts, now);
@@ -284,7 +336,7 @@ public final class NodeController {
         memory,
         facts,
         isProven(facts),
-        lease.filter(l -> !l.isOver(now)).isPresent(),
+        lease.filter(l -> !l.isOver(now) && !l.isInherited()).isPresent(),
         attachedIncarnation,
         aboutToPromote,
         markerBegun,
@@ -305,11 +357,14 @@ public final class NodeController {
    * rule that requires synchronous standbys.
    */
   private void dropUnneededLease(LocalFacts facts, MonoTime now) {
-    boolean over = lease.filter(l -> l.isOver(now)).isPresent();
+    boolean over = lease.filter(l -> l.isOver(now) || l.isInherited()).isPresent();
+    // The timer would otherwise stop the standby that a former primary has become by then.
+    boolean replaced =
+        primaryGoal().isEmpty() && offered.flatMap(order -> order.goal().asPrimary()).isEmpty();
     boolean idle =
         switch (facts.server()) {
           case Primary p -> primaryGoal().filter(g -> hasLoadedSyncRule(g, p)).isPresent();
-          case Down(boolean attached, _) -> over && !attached;
+          case Down(boolean attached, _) -> (over || replaced) && !attached;
           case Standby _, Absent _, Unusable _ -> over;
           case Unresponsive _ -> false;
         };

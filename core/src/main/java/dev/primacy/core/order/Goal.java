@@ -99,6 +99,7 @@ public sealed interface Goal {
    *     enough standbys to acknowledge a commit; empty: without limit
    * @param remoteApply whether commits also wait until the standbys have replayed them
    * @param skipped the ordered timelines whose numbers the promotion skips
+   * @param nodes all nodes of the cluster, with this one; empty if only managers may renew a lease
    */
   record BePrimary(
       Epoch epoch,
@@ -112,10 +113,12 @@ public sealed interface Goal {
       Optional<Duration> watchdog,
       Optional<Duration> isolationLimit,
       boolean remoteApply,
-      List<OrderedTimeline> skipped)
+      List<OrderedTimeline> skipped,
+      List<NodeToAsk> nodes)
       implements Goal {
     public BePrimary {
       skipped = List.copyOf(skipped);
+      nodes = List.copyOf(nodes);
     }
 
     /** A goal without an isolation limit, and with the default lease if it has one. */
@@ -140,6 +143,7 @@ public sealed interface Goal {
           Optional.empty(),
           Optional.empty(),
           false,
+          List.of(),
           List.of());
     }
 

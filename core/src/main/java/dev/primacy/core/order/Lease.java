@@ -1,17 +1,45 @@
 package dev.primacy.core.order;
 
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 
 /**
  * A lease under which a primary may acknowledge commits without a synchronous standby. Only a
- * leader grants it, after it has confirmed its leadership since the agent asked. When the lease
- * expires, the agent stops PostgreSQL (protocol: What a promotion needs, LeaseExpired).
+ * leader grants it, after it has confirmed its leadership since the agent asked. Without a leader,
+ * the other nodes can extend it. When the lease expires, the agent stops PostgreSQL (protocol: What
+ * a promotion needs, LeaseExpired).
  *
  * @param agent the number of the agent's process that asked, and whose clock counts
  * @param asked when the agent asked, on its own monotonic clock
  */
 public record Lease(long agent, MonoTime asked, Duration length) {
+
+  private static final long NO_AGENT = 0;
+
+  /**
+   * Marks a lease that nobody has renewed since an agent started. It only delays the stop of the
+   * server, and gives no further agent time to start.
+   */
+  public Lease asInherited() {
+    return new Lease(NO_AGENT, asked, length);
+  }
+
+  public boolean isInherited() {
+    return agent == NO_AGENT;
+  }
+
+  /** Whether a leader should have renewed it by now. */
+  public boolean isOverdue(MonoTime now) {
+    Duration renewal = LeaseTerms.renewalOf(length);
+    return isInherited() || !now.isBefore(asked.plus(renewal).plus(renewal.dividedBy(2)));
+  }
+
+  /** Returns the lease after all other nodes have answered a question from {@code since}. */
+  public Lease extended(long byAgent, MonoTime since) {
+    MonoTime start = since.plus(LeaseTerms.extensionOf(length).minus(length));
+    return asked.isBefore(start) ? new Lease(byAgent, start, length) : this;
+  }
 
   public MonoTime end() {
     return asked.plus(length);

@@ -43,7 +43,7 @@ public record ExpectedTakeover(
             .map(LeaseTerms::length)
             .orElse(Duration.ZERO);
     return new ExpectedTakeover(
-        Collections.max(List.of(lease, noticed)),
+        Collections.max(List.of(lease, noticed.plus(LeaseTerms.extensionOf(lease)))),
         Collections.max(List.of(lease, view.state().policy().times().silent())),
         chosen.node(),
         Stream.concat(followers.stream(), delayed).toList(),

@@ -96,7 +96,10 @@ public record ZoneLoss(
             .filter(ObservedServer.Walsender::streaming)
             .count();
     if (streaming >= rule.required()) {
-      return majority || !view.state().isLeased(epoch.primary())
+      // Without managers, a lease lasts only while all other nodes follow.
+      return majority
+              || (lost.isEmpty() && isFollowedByAll(view, epoch.primary()))
+              || !view.state().isLeased(epoch.primary())
           ? Outcome.WRITES_CONTINUE
           : Outcome.NO_MAJORITY;
     }
@@ -107,6 +110,12 @@ public record ZoneLoss(
       return Outcome.TOO_FEW_STANDBYS;
     }
     return majority ? Outcome.FALLBACK : Outcome.NO_MAJORITY;
+  }
+
+  private static boolean isFollowedByAll(ClusterView view, NodeId primary) {
+    return view.state().nodes().ids().stream()
+        .allMatch(id ->
+            id.equals(primary) || view.runningStandby(id).filter(s -> !s.isDetached()).isPresent());
   }
 
   /** Counts those that the managers could put into a new rule, such as cascading standbys. */

@@ -122,6 +122,12 @@ public enum Safeguard {
   /** A leader grants a lease only if it has proven its leadership since the agent asked. */
   LEASE_NEEDS_PROVEN_LEADER,
 
+  /** The managers assume that the other nodes have extended a lease until one of them detached. */
+  LEASE_COUNTS_FROM_DETACH,
+
+  /** A detached node ends these extensions only if the primary is known to have heard of it. */
+  DETACHED_NODE_KNOWN_TO_PRIMARY,
+
   /** A host counts as off only if its fence command has confirmed that. A failure never counts. */
   HOST_OFF_IS_CONFIRMED,
 

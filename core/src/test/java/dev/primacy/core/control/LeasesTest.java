@@ -12,6 +12,7 @@ import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Policies;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Lease;
@@ -248,6 +249,24 @@ final class LeasesTest {
 
     assertThat(controller.view(now).unseenBytes()).hasValue(0);
     assertThat(controller.view(now.plus(Duration.ofSeconds(2))).unseenBytes()).isEmpty();
+  }
+
+  @Test
+  void itsEndMovesOnUntilANodeThatThePrimaryAsksHasDetached() {
+    on(new ControllerInput.LeadershipGained(7));
+    cluster.withNode("c", new ObservedServer.Absent()).begin();
+    on(new ControllerInput.Committed(cluster.state()));
+    cluster.candidate("c", "1:100");
+    reportOf("c");
+    now = now.plus(Duration.ofMinutes(1));
+    MonoTime end = now.plus(Duration.ofMillis(5500));
+    assertThat(ends()).hasValue(end);
+
+    cluster.candidate("b", "1:100");
+    reportOf("b");
+    now = now.plus(Duration.ofMinutes(1));
+    reportOf("b");
+    assertThat(ends()).hasValue(end);
   }
 
   private Optional<MonoTime> ends() {

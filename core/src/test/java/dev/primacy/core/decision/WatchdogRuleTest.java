@@ -18,6 +18,7 @@ import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.SteppedAgent;
 import dev.primacy.core.node.WatchdogDuty;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
@@ -104,5 +105,25 @@ final class WatchdogRuleTest {
     assertThat(agent.step(facts.watchdog(Optional.of(Duration.ofSeconds(8))).build()))
         .isEqualTo("rests: NO_WATCHDOG");
     assertThat(agent.step(facts.watchdog(ARMED).build())).startsWith("loads");
+  }
+
+  @Test
+  void aBackedLeaseGivesAnAgentNoTimeToStart() {
+    reports(ARMED);
+    SteppedAgent agent = SteppedAgent.agent(SteppedAgent.remembering(goal())).leased(0, 5000);
+    assertThat(agent.afterMillis(5000).restarted().begun().step(aPrimary().marker(1).build()))
+        .isEqualTo("stops it");
+  }
+
+  @Test
+  void theRuleIsLoggedAgainForANewNodeAndKeepsItsWatchdog() {
+    reports(ARMED);
+    activate();
+    NodeId added = new NodeId("c");
+    cluster.withNode("c", new ObservedServer.Absent());
+    reports(ARMED);
+    assertThat(cluster.state().isAskedBy(A, added)).isFalse();
+    activate();
+    assertThat(cluster.state().isAskedBy(A, added)).isTrue();
   }
 }

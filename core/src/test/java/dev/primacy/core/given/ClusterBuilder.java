@@ -78,6 +78,11 @@ public final class ClusterBuilder {
       all.add(grant(name));
       apply(new ReplicatedCommand.ChangeRule(DurabilityRule.any(state.policy().required(), all)));
       activate();
+    } else if (state.isLeased(Texts.node(primary))) {
+      // The same rule again shows that the primary has heard of the node.
+      var floor = state.primaryEpochs().getLast().newestRule().floor();
+      pendingRule(0, "");
+      apply(new ReplicatedCommand.ActivateRule(state.revision(), floor));
     }
     return primary(p -> p.walsender(grant(name).applicationName(), 100)).loaded(100);
   }

@@ -48,6 +48,7 @@ final class IsolationTimerTest {
         Optional.empty(),
         limit,
         false,
+        List.of(),
         List.of());
   }
 

@@ -96,6 +96,18 @@ public final class SteppedAgent {
     return this;
   }
 
+  /** Begins the loop of a process that was just started. */
+  public SteppedAgent begun() {
+    controller.begin(now);
+    return this;
+  }
+
+  /** All other nodes confirm that they follow, on a question from this long ago. */
+  public SteppedAgent followed(long askedMillisAgo) {
+    controller.extendLease(now.minusMillis(askedMillisAgo), now);
+    return this;
+  }
+
   public SteppedAgent ordered(long epoch, long term, long index, Goal goal) {
     return ordered(
         new Order(new OrderStamp(new Epoch(epoch), term, index), goal, Optional.empty()));

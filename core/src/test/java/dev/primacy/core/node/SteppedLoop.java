@@ -136,6 +136,7 @@ final class SteppedLoop {
         reportedAt = report.asked();
         diary.add("says " + report.promised() + " " + word(report.server()));
       }
+      case AgentAction.AskNodes _ -> diary.add("asks the nodes");
       case AgentAction.KeepLease(var lease) -> diary.add(lease.isPresent() ? "leased" : "unleased");
       case AgentAction.WakeAt(var time) -> wakeAt = Optional.of(time);
     }

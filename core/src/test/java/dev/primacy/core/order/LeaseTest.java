@@ -15,6 +15,8 @@ import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.SteppedAgent;
+import dev.primacy.core.time.MonoTime;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -212,5 +214,46 @@ final class LeaseTest {
         .isEqualTo("rests: PAUSED");
     assertThat(agent.leased(0, 5000).step(ASYNC_PRIMARY)).isEqualTo("remembers BePrimary");
     assertThat(agent.step(ASYNC_PRIMARY)).isEqualTo("rests: AS_ORDERED");
+  }
+
+  @Test
+  void theOtherNodesExtendItFromTheAsking() {
+    SteppedAgent agent = agent(remembering(LEAD)).leased(4000, 5000).followed(1000);
+    assertThat(agent.afterMillis(3999).step(ASYNC_PRIMARY)).isEqualTo("rests: AS_ORDERED");
+    assertThat(agent.afterMillis(1).followed(0).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
+  }
+
+  @Test
+  void aLongLeaseIsExtendedByFiveSecondsAndNeverShortened() {
+    Lease lease = new Lease(1, new MonoTime(0), Duration.ofSeconds(41));
+    assertThat(lease.extended(1, lease.end().minusMillis(6000))).isEqualTo(lease);
+    assertThat(lease.extended(1, lease.end().minusMillis(1000)).end())
+        .isEqualTo(lease.end().plus(Duration.ofSeconds(4)));
+  }
+
+  @Test
+  void anAgentThatStartsLateHasOneLeaseFromItsFirstObservationToRenewIt() {
+    SteppedAgent agent =
+        agent(remembering(LEAD)).leased(0, 5000).afterMillis(60_000).restarted().begun();
+    assertThat(agent.afterMillis(4000).step(ASYNC_PRIMARY)).startsWith("rests");
+    assertThat(agent.afterMillis(4999).step(ASYNC_PRIMARY)).startsWith("rests");
+    assertThat(agent.afterMillis(1).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
+  }
+
+  @Test
+  void theTimeToStartLetsNoServerBeginToAcknowledgeAlone() {
+    SteppedAgent agent =
+        agent(remembering(LEAD)).leased(0, 5000).afterMillis(60_000).restarted().begun();
+    assertThat(agent.step(WAITS)).isEqualTo("rests: NO_LEASE");
+  }
+
+  /** Its timer would stop the standby that the node is by then. */
+  @Test
+  void aReplacedPrimaryDropsItWhenItsServerHasEnded() {
+    SteppedAgent agent = agent(remembering(new Goal.StopPrimary())).leased(0, 5000);
+    var _ = agent.step(new ObservedServer.Down(true));
+    assertThat(agent.holdsLease()).isTrue();
+    var _ = agent.step(new ObservedServer.Down(false));
+    assertThat(agent.holdsLease()).isFalse();
   }
 }

@@ -75,7 +75,7 @@ final class ScenarioTest {
         return founded(Policy.QUORUM, words);
       }
       case "leased" -> {
-        return founded(Policy.ASYNC.withLease(LeaseTerms.DEFAULT).withLossBound(1000), words);
+        return founded(Policy.ASYNC.withLease(LeaseTerms.DEFAULT).withLossBound(1300), words);
       }
       case "until" ->
           must(

@@ -96,7 +96,10 @@ public final class FenceFindings {
         .filter(_ -> view.state().isBackedByWatchdog(node))
         .map(terms ->
             "backs its lease: if the host falls silent, it counts as fenced within %d s"
-                .formatted(Math.ceilDiv(terms.withMargin().toMillis(), 1000)))
+                .formatted(
+                    Math.ceilDiv(
+                        terms.untilFenced(view.state().policy().times().silent()).toMillis(),
+                        1000)))
         .orElse("is ready; it is armed while that node acknowledges commits alone");
   }
 

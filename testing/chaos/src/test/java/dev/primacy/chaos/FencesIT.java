@@ -14,6 +14,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -95,7 +96,19 @@ class FencesIT {
     assertThat(CLUSTER.epoch()).isEqualTo(epoch);
 
     succeed("config", "unset", name(), "failover.delay", "--yes");
-    awaitOutput("explain", "it counts as fenced within 16 s");
+    awaitOutput("explain", "it counts as fenced within 17 s");
+    Repair managers =
+        CLUSTER
+            .testbed()
+            .killManagers(cluster.plan().managers().stream().map(m -> m.id()).toList());
+    try {
+      LeaseIT.assertThatItRunsFor(
+          Duration.ofSeconds(11), cluster.server(GUARDED)); // lease and timeout
+    } finally {
+      managers.apply();
+    }
+    var _ = CLUSTER.awaitSteady();
+    awaitOutput("explain", "of n1 backs its lease");
     assertThat(watchdog.events()).doesNotContain("fired");
 
     var _ = cluster.freezeAgent(GUARDED);

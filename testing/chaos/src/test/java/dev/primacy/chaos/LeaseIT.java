@@ -81,26 +81,48 @@ class LeaseIT {
   }
 
   @Test
-  void withoutManagersItEndsItselfAndIsFoundAgainWithEveryRow() throws SQLException {
+  void withoutManagersItOutlastsARestartOfItsAgentButNotADetachedStandby() throws SQLException {
     LocalCluster cluster = CLUSTER.cluster();
     AcknowledgedWriter writer = CLUSTER.startWriter();
-    NodePostgres server = cluster.server(cluster.primary());
-    long lost = System.nanoTime();
+    var _ = CLUSTER.awaitSteady();
+    NodeId primary = cluster.primary();
+    NodePostgres server = cluster.server(primary);
+    NodePostgres standby = cluster.server(new NodeId(primary.name().equals("n1") ? "n2" : "n1"));
     Repair repair =
         CLUSTER
             .testbed()
             .killManagers(cluster.plan().managers().stream().map(m -> m.id()).toList());
     try {
+      assertThatItRunsFor(LEASE.plusSeconds(1), server);
+
+      ProcessHandle agent = cluster.agent(primary).orElseThrow();
+      agent.destroy();
+      await().atMost(RealCluster.SOON).until(() -> !agent.isAlive());
+      assertThatItRunsFor(LEASE, server);
+      cluster.startAgent(primary);
+      assertThatItRunsFor(LEASE.multipliedBy(2), server);
+
+      // Its agent starts it again, but detached.
+      var _ = standby.kill();
+      long lost = System.nanoTime();
       await()
           .pollInterval(Duration.ofMillis(20))
           .atMost(RealCluster.SOON)
           .until(() -> server.postmaster().isEmpty());
       Duration lasted = Duration.ofNanos(System.nanoTime() - lost);
-      System.out.printf("ended after %d ms without managers%n", lasted.toMillis());
-      assertThat(lasted).isBetween(SHORTEST, LEASE.plusSeconds(2));
+      System.out.printf("ended after %d ms without managers and a standby%n", lasted.toMillis());
+      assertThat(lasted).isLessThan(LEASE.plusSeconds(2));
     } finally {
       repair.apply();
     }
     CLUSTER.requireAllRows(writer);
+  }
+
+  static void assertThatItRunsFor(Duration time, NodePostgres server) {
+    await()
+        .during(time)
+        .atMost(RealCluster.SOON)
+        .failFast("the primary was stopped", () -> server.postmaster().isEmpty())
+        .until(() -> true);
   }
 }

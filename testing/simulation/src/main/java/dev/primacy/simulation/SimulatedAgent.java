@@ -7,6 +7,7 @@ import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.order.Lease;
+import dev.primacy.core.order.NodeToAsk;
 import dev.primacy.core.order.Order;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import java.util.ArrayList;
@@ -109,6 +110,22 @@ final class SimulatedAgent {
 
   boolean hasOutlivedLease() {
     return process.filter(SimulatedAgentProcess::hasOutlivedLease).isPresent();
+  }
+
+  /** The start of a process lasts until its first observation. */
+  void noteStarted() {
+    wellSince = world.clock().micros();
+  }
+
+  /** Whether the node would now confirm that it follows this one. */
+  boolean isFollowedBy(NodeToAsk other) {
+    SimulatedAgent asked = world.agent(other.node());
+    return SimulatedConnectionResults.of(world, asked, node.name()).isFromServer()
+        && asked
+            .host()
+            .upstreamOfStandby()
+            .filter(u -> other.followsAs(u.applicationName()))
+            .isPresent();
   }
 
   boolean lacksLease() {

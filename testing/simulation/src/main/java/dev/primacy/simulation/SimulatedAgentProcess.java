@@ -12,13 +12,16 @@ import dev.primacy.core.node.LongRunningEffects;
 import dev.primacy.core.node.NodeController;
 import dev.primacy.core.node.NodeControllerResult;
 import dev.primacy.core.order.Lease;
+import dev.primacy.core.order.NodeToAsk;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.simulation.engine.SimulatedProcess;
 import dev.primacy.simulation.postgres.SimulatedEffectAttempt;
 import dev.primacy.simulation.postgres.SimulatedServer;
 import dev.primacy.simulation.scenario.Scenario;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -40,6 +43,7 @@ final class SimulatedAgentProcess {
 
   private int unanswered;
   private boolean saving;
+  private boolean hasObserved;
   private long writtenAt;
   private LocalFacts seen;
   private Optional<LocalEffect> effect = Optional.empty();
@@ -77,7 +81,7 @@ final class SimulatedAgentProcess {
   }
 
   void start() {
-    lease.keep(agent.leaseFile().filter(_ -> !memory().isPassive()));
+    agent.leaseFile(agent.leaseFile().map(Lease::asInherited));
     take(new AgentEvent.TimePassed());
   }
 
@@ -141,6 +145,10 @@ final class SimulatedAgentProcess {
   }
 
   private void take(AgentEvent event) {
+    if (event instanceof AgentEvent.ObservationFinished && !hasObserved) {
+      hasObserved = true;
+      agent.noteStarted();
+    }
     loop.on(event, clock.now()).forEach(this::carryOut);
     sayStep();
   }
@@ -153,7 +161,32 @@ final class SimulatedAgentProcess {
       case AgentAction.GiveUp _ -> givenUp = true;
       case AgentAction.Publish(var report) -> agent.publish(report);
       case AgentAction.KeepLease(var held) -> lease.keep(held);
+      case AgentAction.AskNodes round -> ask(round);
       case AgentAction.WakeAt(MonoTime time) -> wakeAt(time);
+    }
+  }
+
+  /** Each node answers at a moment of its own, and the answer takes time too. */
+  private void ask(AgentAction.AskNodes round) {
+    List<NodeToAsk> missing = new ArrayList<>(round.nodes());
+    Runnable endIfComplete =
+        () -> {
+          if (missing.isEmpty()) {
+            later(
+                world.network().latency(),
+                () -> post(new AgentEvent.AllNodesFollow(round.asked())));
+          }
+        };
+    endIfComplete.run();
+    for (NodeToAsk node : round.nodes()) {
+      later(
+          world.network().latency(),
+          () -> {
+            if (agent.isFollowedBy(node)) {
+              missing.remove(node);
+              endIfComplete.run();
+            }
+          });
     }
   }
 

@@ -98,7 +98,11 @@ final class SimulatedOperator {
 
   /** Tries to remove any node. The log refuses that if the node is needed. */
   void remove() {
-    inject(new ReplicatedCommand.RemoveNode(random.oneOf(List.copyOf(world.agents().keySet()))));
+    remove(random.oneOf(List.copyOf(world.agents().keySet())));
+  }
+
+  void remove(NodeId node) {
+    inject(new ReplicatedCommand.RemoveNode(node));
   }
 
   /**

@@ -25,6 +25,11 @@ public final class ScriptedCanaryTest {
       List.of(
           Safeguard.REBUILD_VOIDS_GRANTS,
           Safeguard.HOST_OFF_IS_CONFIRMED,
+          Safeguard.LEASE_COUNTS_FROM_DETACH, // these five are in LeaseWithoutManagersTest
+          Safeguard.NEW_LEADER_ASSUMES_LEASE,
+          Safeguard.LEASE_NEEDS_PROVEN_LEADER,
+          Safeguard.COMMAND_BOUND_TO_TERM,
+          Safeguard.DETACHED_NODE_KNOWN_TO_PRIMARY,
           Safeguard.RULE_NAMES_OTHER_ZONES,
           Safeguard.ADOPTION_BEGINS_IN_DOUBT,
           Safeguard.DISCARD_VOIDS_DATA);

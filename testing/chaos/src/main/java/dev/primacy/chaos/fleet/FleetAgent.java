@@ -169,7 +169,7 @@ final class FleetAgent {
       }
       case AgentAction.GiveUp _ -> isEffectGivenUp = true;
       case AgentAction.Publish(var report) -> publish(report);
-      case AgentAction.KeepLease _ -> {}
+      case AgentAction.KeepLease _, AgentAction.AskNodes _ -> {}
       case AgentAction.WakeAt(var time) -> wakeAt(time);
     }
   }

@@ -3,6 +3,7 @@ package dev.primacy.simulation.postgres;
 import static dev.primacy.core.safeguard.Safeguard.SENTINEL_RULE_ON_STANDBY;
 
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.OrderedTimeline;
@@ -84,6 +85,11 @@ public final class SimulatedHost {
   public boolean takesWrites() {
     SimulatedInstance server = instance;
     return server != null && server.isReady() && !server.isFrozen() && !server.isRecovering();
+  }
+
+  /** The upstream in the settings of a running standby. */
+  public Optional<Upstream> upstreamOfStandby() {
+    return running().filter(SimulatedInstance::isRecovering).flatMap(i -> i.disk().upstream);
   }
 
   /** Whether a new connection would be answered. */

@@ -282,7 +282,7 @@ public final class ScenarioDraft {
     return this;
   }
 
-  ScenarioDraft lossBound(long bytes) {
+  public ScenarioDraft lossBound(long bytes) {
     lossBound = bytes;
     return this;
   }
@@ -323,7 +323,7 @@ public final class ScenarioDraft {
     return this;
   }
 
-  ScenarioDraft commitsEveryMillis(long millis) {
+  public ScenarioDraft commitsEveryMillis(long millis) {
     commitEvery = millis * MILLI;
     return this;
   }
@@ -333,12 +333,12 @@ public final class ScenarioDraft {
     return this;
   }
 
-  ScenarioDraft lateProposals(double share) {
+  public ScenarioDraft lateProposals(double share) {
     lateProposals = share;
     return this;
   }
 
-  ScenarioDraft unawareForMillis(long millis) {
+  public ScenarioDraft unawareForMillis(long millis) {
     unawareFor = millis * MILLI;
     return this;
   }

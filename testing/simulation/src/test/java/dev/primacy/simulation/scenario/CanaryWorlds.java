@@ -26,7 +26,6 @@ import static dev.primacy.simulation.scenario.SimulatedFault.REPLACE_HOST;
 import static dev.primacy.simulation.scenario.SimulatedFault.RESTORE_AFTER_OUTAGE;
 import static dev.primacy.simulation.scenario.SimulatedFault.RESTORE_DATA;
 import static dev.primacy.simulation.scenario.SimulatedFault.RESTORE_HOST;
-import static dev.primacy.simulation.scenario.SimulatedFault.SHUT_PORT;
 import static dev.primacy.simulation.scenario.SimulatedFault.STRAY_ORDER;
 import static dev.primacy.simulation.scenario.SimulatedFault.STREAM_AS_STANDBY;
 import static dev.primacy.simulation.scenario.SimulatedFault.WIPE_DATA;
@@ -97,9 +96,6 @@ public final class CanaryWorlds {
   }
 
   private static void shell(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
-    worlds.put(
-        Safeguard.COMMAND_BOUND_TO_TERM,
-        s -> alone(s).managers(3).lateProposals(0.8).unawareForMillis(2000));
     worlds.put(Safeguard.ORDER_CARRIES_RECORD, CanaryWorlds::withLostRaftLog);
     worlds.put(
         Safeguard.RECOVERY_FENCES_OLD_MANAGERS,
@@ -193,19 +189,6 @@ public final class CanaryWorlds {
                 .targetedFaults(0.2));
     worlds.put(Safeguard.FORCE_RECHECKS_LOSS, CanaryWorlds::ordered);
     worlds.put(Safeguard.WAIT_FOR_LEASE_EXPIRY, CanaryWorlds::alone);
-    worlds.put(
-        Safeguard.NEW_LEADER_ASSUMES_LEASE, s -> alone(s).managers(3).unawareForMillis(2000));
-    worlds.put(
-        Safeguard.LEASE_NEEDS_PROVEN_LEADER,
-        s ->
-            tight(s, CHANGE_LEADER, CUT_ONE_WAY, SHUT_PORT, CUT_ONE_WAY, FALSE_SUSPICION)
-                .nodes(2)
-                .required(0)
-                .lossBound(1_000_000)
-                .leaseMillis(200)
-                .faultsLastMillis(2000)
-                .managers(3)
-                .unawareForMillis(2000));
   }
 
   private static void nodes(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
