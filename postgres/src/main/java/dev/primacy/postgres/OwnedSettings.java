@@ -140,6 +140,34 @@ public final class OwnedSettings {
         : EffectOutcome.failed("the server did not load its settings: " + fileErrors(session));
   }
 
+  /** Gives a setting the value that it had in the file before; if that is empty, removes it. */
+  public void giveBack(String name, Optional<String> before) throws SQLException, IOException {
+    Optional<Postmaster> running = instance.postmaster();
+    String change =
+        before.map(value -> "set " + name + " = " + SqlText.literal(value)).orElse("reset " + name);
+    if (running.filter(Postmaster::acceptsSessions).isEmpty()
+        || !alterSystem(instance.session(), change)) {
+      AutoConf file = instance.directory().autoConf().without(List.of(name));
+      DurableFiles.ensure(
+          instance.directory().autoConfFile(),
+          before.map(value -> file.with(Map.of(name, value))).orElse(file).text());
+    }
+    running.ifPresent(server -> server.signal(Libc.SIGHUP));
+  }
+
+  /** Returns false if the server does not allow that statement. */
+  private static boolean alterSystem(SuperuserSession session, String change) throws SQLException {
+    try {
+      session.execute("alter system " + change);
+      return true;
+    } catch (SQLException e) {
+      if (!ALTER_SYSTEM_IS_OFF.equals(e.getSQLState())) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
   /** Writes the whole file at once. Used while the server is down or does not answer. */
   public void write(Map<String, String> wanted) throws IOException {
     DataDirectory directory = instance.directory();
@@ -155,14 +183,9 @@ public final class OwnedSettings {
     boolean changed = false;
     for (Map.Entry<String, String> setting : wanted.entrySet()) {
       if (file.value(setting.getKey()).filter(setting.getValue()::equals).isEmpty()) {
-        try {
-          session.execute(
-              "alter system set %s = %s"
-                  .formatted(setting.getKey(), SqlText.literal(setting.getValue())));
-        } catch (SQLException e) {
-          if (!ALTER_SYSTEM_IS_OFF.equals(e.getSQLState())) {
-            throw e;
-          }
+        if (!alterSystem(
+            session,
+            "set %s = %s".formatted(setting.getKey(), SqlText.literal(setting.getValue())))) {
           write(wanted); // no other session can change the file either
           return true;
         }

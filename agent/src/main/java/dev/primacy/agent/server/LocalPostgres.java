@@ -21,6 +21,7 @@ import dev.primacy.agent.lifecycle.ShutdownSupervisor;
 import dev.primacy.agent.lifecycle.StandbyAttacher;
 import dev.primacy.agent.lifecycle.StandbyPromoter;
 import dev.primacy.agent.lifecycle.SynchronizedCopies;
+import dev.primacy.agent.lifecycle.UnloggedTables;
 import dev.primacy.agent.lifecycle.UpstreamIpAddress;
 import dev.primacy.agent.lifecycle.UpstreamLogin;
 import dev.primacy.agent.logical.LogicalSlotWatch;
@@ -73,6 +74,7 @@ import dev.primacy.postgres.ApplyDelay;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.ServerStateLock;
+import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Postmaster;
@@ -125,6 +127,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private final CloneSlots cloneSlots;
   private final StandbyRebuilder rebuilder;
   private final StandbyPromoter promoter;
+  private final UnloggedTables unlogged;
   private final BacklogKeeper backlog;
   private final TimelineWatch timelines;
   private final ArchiverHandover handover;
@@ -204,6 +207,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
         new StandbyRebuilder(
             instance, observations, cloneSlots, done -> copying.note(done, System.nanoTime()));
     this.promoter = new StandbyPromoter(instance);
+    this.unlogged = new UnloggedTables(instance);
     this.standbySignal = new PausedStandbySignal(instance.directory());
     this.checkpoints = new Checkpoints(config, lasting.observeSoon);
     WalArchive archive = WalArchive.of(instance);
@@ -334,6 +338,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
         case ObservedServer.Unusable _ -> {}
       }
       keepSlots(facts);
+      unlogged.tidyIfDue(facts.server());
       return facts.trouble().isPresent() ? facts : found.map(facts::withTrouble).orElse(facts);
     } catch (IOException | SQLException e) {
       return facts.withTrouble(
@@ -650,6 +655,11 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
         backlog.beforeRejoin();
         timelines.stop();
       }
+      if (effect instanceof Clone
+          || effect instanceof Rewind
+          || effect instanceof LocalEffect.LetGo) {
+        unlogged.discard();
+      }
       if (effect instanceof LocalEffect.TakeOver) {
         instance.directory().history().saveObservedIds(); // the managers record the observed ones
       }
@@ -710,6 +720,10 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    * its end.
    */
   private EffectOutcome start(Deadline deadline) throws IOException, SQLException {
+    if (instance.hasEnded()
+        && instance.directory().contents() instanceof DataDirectory.Contents.Data) {
+      unlogged.prepareStart();
+    }
     EffectOutcome started = new ServerStarter(instance, observations).asCandidate(deadline);
     return instance.postmaster().filter(p -> p.isStarting() || p.isWarmStandby()).isPresent()
         ? EffectOutcome.DONE
@@ -740,12 +754,16 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     catalog.postpone();
     ServerLogExcerpt serverLog = ServerLogExcerpt.begin(config);
     try {
+      Optional<Position> end = finalEnd();
+      unlogged.beginPromotion(end);
       return new InterruptedPromotion(instance)
-          .checkBeforePromotion(step.timeline(), finalEnd(), deadline)
+          .checkBeforePromotion(step.timeline(), end, deadline)
           .then(() -> promoteNow(step, deadline));
     } catch (SQLException e) {
       return EffectOutcome.failed(
           "PostgreSQL ended: " + serverLog.failedRecovery().orElseThrow(() -> e));
+    } finally {
+      unlogged.endPromotion();
     }
   }
 

@@ -168,7 +168,8 @@ final class PreflightWarnings {
             .toList();
     nodes.forEach(node -> addMissing(node, primary, nodes));
     List<String> unlogged = inventory(primary).getUnloggedList();
-    if (!unlogged.isEmpty()) {
+    boolean stays = standbys.stream().allMatch(next -> next.node().equals(primary.node()));
+    if (!unlogged.isEmpty() && !stays) {
       add(
           PREFLIGHT_WARNING_KIND_UNLOGGED_DATA,
           "on a new primary, unlogged tables are empty and unlogged sequences start again: "
