@@ -26,9 +26,9 @@ it: ## one integration test (IN=agent TEST=StandbyPromoterIT)
 packages: ## the Debian package, the RPM and the archive
 	$(MVN) -pl packages -am package -DskipTests
 
-simulate: ## search seeds (SEEDS=20000), or replay one (SEED=42)
+simulate: ## search seeds (SEEDS=20000 FIRST=1), or replay one (SEED=42)
 	$(MVN) -q -pl testing/simulation -am test -Dtest=SimulationTest $(ONE) \
-	  $(if $(SEED),-Dseed=$(SEED)) $(if $(SEEDS),-Dseeds=$(SEEDS))
+	  $(if $(SEED),-Dseed=$(SEED)) $(if $(SEEDS),-Dseeds=$(SEEDS)) $(if $(FIRST),-Dseeds.first=$(FIRST))
 
 PARSERS = reports orders walRecords historyFiles connectionStrings configurationFiles certificates anyDamageIsFoundAndEveryRepairIsComplete
 

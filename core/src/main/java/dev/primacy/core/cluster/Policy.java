@@ -128,7 +128,7 @@ public record Policy(
      * How long a living node is waited for if giving it up would undo work, or would gain nothing.
      */
     public Duration patience() {
-      return stuck.multipliedBy(3);
+      return stuck.plus(stuck).plus(stuck); // multipliedBy() is slow
     }
 
     /** Returns these limits for slow hosts: {@code silent} is longer, but at most {@code stuck}. */

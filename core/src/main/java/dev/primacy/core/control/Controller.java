@@ -243,7 +243,7 @@ public final class Controller {
    * still waits for its standbys. The results show whether the fault lies with that node alone.
    */
   private void askForConnections(ClusterView view, MonoTime now, List<ControllerOutput> outputs) {
-    Duration renewal = view.times().grace().dividedBy(PROBES_PER_GRACE);
+    Duration renewal = Duration.ofNanos(view.times().grace().toNanos() / PROBES_PER_GRACE);
     if (!UnfollowedPrimary.isSuspected(view)
         || connectionsAskedAt.filter(at -> now.since(at).compareTo(renewal) < 0).isPresent()) {
       return;

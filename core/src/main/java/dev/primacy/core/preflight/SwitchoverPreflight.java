@@ -232,7 +232,7 @@ public final class SwitchoverPreflight {
 
   /**
    * After its restart, the primary needs standbys that acknowledge its first commit, and their
-   * agents to attach them.
+   * agents to attach them. A delayed standby would connect only after its delay.
    */
   private void checkRestart(PrimaryEpoch primaryEpoch, ObservedServer.Primary primary) {
     checkPromotion();
@@ -241,7 +241,8 @@ public final class SwitchoverPreflight {
         rule.syncStandbys().stream()
             .filter(standby ->
                 view.runningStandby(standby.node()).isPresent()
-                    && view.canAcknowledge(standby.node()))
+                    && view.canAcknowledge(standby.node())
+                    && !view.isDelayed(standby.node()))
             .flatMap(standby -> primary.walsender(standby.applicationName()).stream())
             .filter(w ->
                 w.streaming()
@@ -250,7 +251,7 @@ public final class SwitchoverPreflight {
     addFinding(
         Check.TARGET_STREAMS,
         ready >= rule.required(),
-        "%d synchronous standbys run and have caught up, and commits need %d"
+        "%d synchronous standbys run without an apply delay and have caught up, and commits need %d"
             .formatted(ready, rule.required()),
         OperationProblem.of(Kind.TARGET_NOT_STREAMING));
     checkRule(primaryEpoch);

@@ -1,6 +1,7 @@
 package dev.primacy.core.preflight;
 
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.PromotionPriority;
@@ -54,6 +55,13 @@ final class SwitchoverPreflightTest {
     cluster.sees("b", new ObservedServer.Down(false));
     assertThat(missing("a")).isEmpty();
     cluster.sees("c", new ObservedServer.Down(false));
+    assertThat(missing("a")).containsExactly(Check.TARGET_STREAMS);
+  }
+
+  @Test
+  void aRestartDoesNotCountOnADelayedStandby() {
+    cluster.sees("b", new ObservedServer.Down(false));
+    cluster.sees("c", aStandby().delayed().streamingFrom("a:1", "c_3").build());
     assertThat(missing("a")).containsExactly(Check.TARGET_STREAMS);
   }
 

@@ -33,6 +33,12 @@ final class CommitsReachAnotherZone implements Invariant {
         || scenario.faults().contains(SimulatedFault.STREAM_AS_STANDBY)) {
       return;
     }
+    // During a pause, an operator may let the primary commit alone.
+    ClusterState state = world.raft().state();
+    if (state.isPaused()
+        || state.primaryEpochs().stream().anyMatch(state.pauses()::leavesInDoubt)) {
+      return;
+    }
     String own = scenario.zoneOf(host.id().name());
     if (world.agents().keySet().stream()
         .filter(node -> !scenario.zoneOf(node.name()).equals(own))

@@ -45,6 +45,13 @@ final class FaultInjector {
     this.operator = new SimulatedOperator(world);
   }
 
+  /** Injects a fault that never ends. */
+  void injectForGood(SimulatedFault fault, NodeId node) {
+    world.trace().say(() -> "!! %s %s, for good".formatted(fault, node));
+    inject(fault, world.agent(node));
+    repairs.clear();
+  }
+
   void repairAll() {
     List.copyOf(repairs.values()).forEach(Runnable::run);
     repairs.clear();
@@ -79,10 +86,13 @@ final class FaultInjector {
             random.oneOf(List.of(SimulatedHost.PortState.FULL, SimulatedHost.PortState.MUTE));
         during(() -> host.portState(portState), () -> host.portState(SimulatedHost.PortState.OPEN));
       }
-      case BLOCK_REPLAY ->
+      case BLOCK_REPLAY -> {
+        if (!host.isDelayed()) {
           during(
               () -> host.holdReplay(SimulatedReplayBlockReason.PAUSED),
               () -> host.holdReplay(SimulatedReplayBlockReason.NONE));
+        }
+      }
       case CRASH_AGENT -> during(agent::crash, agent::start);
       case FREEZE_AGENT -> during(agent::freeze, agent::thaw);
       case SLOW_LOOKS -> during(() -> agent.slowLooks(true), () -> agent.slowLooks(false));

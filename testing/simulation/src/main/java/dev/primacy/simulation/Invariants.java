@@ -1,6 +1,7 @@
 package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
@@ -341,6 +342,20 @@ public final class Invariants {
     }
   }
 
+  /** Once the faults have ended, the managers do not begin one epoch after another. */
+  static final class FailoversEnd implements Invariant {
+    private static final int MOST_EPOCHS = 20;
+    private int begun;
+
+    @Override
+    public void appended(
+        World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
+      if (command instanceof ReplicatedCommand.BeginEpoch && ++begun > MOST_EPOCHS) {
+        throw new InvariantViolation(getClass(), "yet another " + command);
+      }
+    }
+  }
+
   /** I13: the same view gives the same decision. */
   static final class SameViewSameDecision implements Invariant {
     private int asked;
@@ -491,7 +506,7 @@ public final class Invariants {
   /**
    * I6: with W = 0, a failover loses at most the declared bound, plus the WAL that the primary
    * wrote after it was last observed. It can write unobserved for at most the silence allowed to an
-   * agent, plus the lease.
+   * agent, plus the lease. A limit for the lag last seen says nothing about that time.
    */
   static final class LossStaysInBounds implements Invariant {
     // The last observation may have been made under any earlier policy.
@@ -518,7 +533,19 @@ public final class Invariants {
     private void check(
         World world, Timeline timeline, Optional<LeaseTerms> lease, ClusterState after) {
       BitSet held = world.history().choices().getLast().held();
-      List<SimulationHistory.Unasked> all = world.history().unasked(timeline);
+      LossPolicy limits = after.policy().lossInForce();
+      long allowed = limits.maxDataLoss().or(limits::maxLagLastSeen).orElseThrow();
+      Optional<Position> seen =
+          world.raft().leader().flatMap(m -> m.controller().view(m.now()).lastSampled());
+      List<SimulationHistory.Unasked> all =
+          world.history().unasked(timeline).stream()
+              .filter(u ->
+                  !limits.limitsOnlyLag()
+                      || seen.filter(end ->
+                              !end.isBefore(
+                                  world.history().positionOf(Math.toIntExact(u.number()))))
+                          .isPresent())
+              .toList();
       Duration unseen = silence.plus(lease.map(LeaseTerms::length).orElse(Duration.ZERO));
       long silent = unseen.toNanos() / 1000;
       long lost =
@@ -527,12 +554,11 @@ public final class Invariants {
                   .filter(u -> !held.get(Math.toIntExact(u.number())))
                   .count()
               * SimulatedWalRecord.BYTES;
-      if (lost > after.policy().lossInForce().maxDataLoss().orElseThrow()) {
+      if (lost > allowed) {
         throw new InvariantViolation(
             getClass(),
             "%d bytes, seen and acknowledged on timeline %s, are lost; allowed are %d"
-                .formatted(
-                    lost, timeline, after.policy().lossInForce().maxDataLoss().orElseThrow()));
+                .formatted(lost, timeline, allowed));
       }
     }
   }

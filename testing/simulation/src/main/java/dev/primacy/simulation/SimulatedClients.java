@@ -3,6 +3,7 @@ package dev.primacy.simulation;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /**
  * Simulated clients that write without end, each commit with a unique number. They use every server
@@ -15,6 +16,7 @@ final class SimulatedClients {
   private final World world;
   private long numbers;
   private long acknowledged;
+  private long newestAcknowledged;
 
   SimulatedClients(World world) {
     this.world = world;
@@ -37,9 +39,20 @@ final class SimulatedClients {
       if (world.random().chance(BULK)) {
         host.load(SimulatedWalRecord.BYTES * (int) world.random().between(2, 200));
       }
-      host.commit(number, () -> acknowledged++);
+      host.commit(
+          number,
+          () -> {
+            acknowledged++;
+            newestAcknowledged = Math.max(newestAcknowledged, number);
+          });
     }
     start();
+  }
+
+  /** Returns a condition that holds once a commit is acknowledged that begins after this call. */
+  BooleanSupplier nextCommit() {
+    long sent = numbers;
+    return () -> newestAcknowledged > sent;
   }
 
   long acknowledged() {

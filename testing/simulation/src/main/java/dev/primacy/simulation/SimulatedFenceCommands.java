@@ -21,6 +21,7 @@ final class SimulatedFenceCommands {
 
   private final World world;
   private double successChance = 0.6;
+  private boolean leavesHostsOff;
 
   SimulatedFenceCommands(World world) {
     this.world = world;
@@ -28,6 +29,12 @@ final class SimulatedFenceCommands {
 
   void alwaysFail(boolean on) {
     successChance = on ? 0 : 1;
+  }
+
+  /** From now on each command works, and nobody switches its host on again. */
+  void switchOffForGood() {
+    successChance = 1;
+    leavesHostsOff = true;
   }
 
   void tell(Consumer<ControllerInput> manager) {
@@ -64,6 +71,9 @@ final class SimulatedFenceCommands {
     if (agent.isPowered()) {
       world.trace().say(() -> "a fence command switches " + agent.node() + " off");
       agent.power(false);
+      if (leavesHostsOff) {
+        return;
+      }
       world
           .clock()
           .after(

@@ -40,6 +40,7 @@ final class SimulatedManager {
   private NoActionReason waiting = NoActionReason.NOTHING_TO_DO;
   private SortedMap<NodeId, NodeHighWaterMark> saved = Collections.emptySortedMap();
   private long savedAt;
+  private long decidesAt;
   private boolean toldTheTime;
 
   SimulatedManager(
@@ -257,7 +258,22 @@ final class SimulatedManager {
     if (input instanceof ControllerInput.Reported(var report)) {
       world.received(this, report);
     }
-    for (ControllerOutput output : controller.on(input, now())) {
+    controller.take(input, now());
+    boolean isObservation =
+        input instanceof ControllerInput.Reported
+            || input instanceof ControllerInput.Asked
+            || input instanceof ControllerInput.Probed;
+    if (!isObservation || world.scenario().batch() == 0) {
+      decide();
+    } else if (world.clock().micros() >= decidesAt) {
+      long of = incarnation;
+      decidesAt = world.clock().micros() + world.scenario().batch();
+      world.clock().after(world.scenario().batch(), () -> whenRunning(of, this::decide));
+    }
+  }
+
+  private void decide() {
+    for (ControllerOutput output : controller.next(now())) {
       carryOut(output);
     }
     world.decided(this);

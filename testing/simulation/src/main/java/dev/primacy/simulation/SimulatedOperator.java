@@ -3,7 +3,6 @@ package dev.primacy.simulation;
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
-import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
@@ -47,9 +46,7 @@ final class SimulatedOperator {
             .filter(n -> state.primary().filter(n::equals).isEmpty())
             .toList();
     if (state.operation() instanceof Operation.Steady && !others.isEmpty()) {
-      inject(
-          new ReplicatedCommand.PrepareSwitchover(
-              new Switchover(state.primary().orElseThrow(), random.oneOf(others), "an operator")));
+      moveTo(random.oneOf(others));
     }
   }
 
@@ -57,11 +54,14 @@ final class SimulatedOperator {
   void moveOrRestart() {
     ClusterState state = world.raft().state();
     if (state.operation() instanceof Operation.Steady) {
-      NodeId target = random.oneOf(List.copyOf(world.agents().keySet()));
-      inject(
-          new ReplicatedCommand.PrepareSwitchover(
-              new Switchover(state.primary().orElseThrow(), target, "an operator")));
+      moveTo(random.oneOf(List.copyOf(world.agents().keySet())));
     }
+  }
+
+  void moveTo(NodeId target) {
+    inject(
+        new ReplicatedCommand.PrepareSwitchover(
+            new Switchover(world.raft().state().primary().orElseThrow(), target, "an operator")));
   }
 
   /** Lets the nodes be cloned that have joined with data of their own. */
@@ -86,14 +86,7 @@ final class SimulatedOperator {
   }
 
   private void request(Function<ClusterView, Optional<ReplicatedCommand>> handler) {
-    world
-        .raft()
-        .leader()
-        .filter(SimulatedManager::runs)
-        .map(leader -> leader.controller().view(leader.now()))
-        .filter(view -> view.state().revision() == world.raft().state().revision())
-        .flatMap(handler)
-        .ifPresent(this::inject);
+    world.leaderView().flatMap(handler).ifPresent(this::inject);
   }
 
   /** Tries to remove any node. The log refuses that if the node is needed. */
@@ -141,7 +134,7 @@ final class SimulatedOperator {
                     new AsyncFallbackPolicy.Never(),
                     new AsyncFallbackPolicy.BySize(),
                     new AsyncFallbackPolicy.After(Duration.ofMillis(random.between(20, 800))))),
-            LossPolicy.ofDataLoss(random.oneOf(List.of(0L, 2000L, 1_000_000L))),
+            ScenarioDraft.someLossPolicy(random),
             times.tolerating(times.silent().multipliedBy(random.between(1, 4))),
             random.chance(0.5) ? someLease() : world.raft().state().policy().lease(),
             first.budget(),
@@ -159,6 +152,21 @@ final class SimulatedOperator {
             now.loss(),
             now.times(),
             someLease(),
+            now.budget(),
+            now.isolationLimit(),
+            now.remoteApply(),
+            now.otherZone()));
+  }
+
+  void changeFallback(Duration limit) {
+    Policy now = world.raft().state().policy();
+    configure(
+        new Policy(
+            now.required(),
+            new AsyncFallbackPolicy.After(limit),
+            now.loss(),
+            now.times(),
+            now.lease(),
             now.budget(),
             now.isolationLimit(),
             now.remoteApply(),

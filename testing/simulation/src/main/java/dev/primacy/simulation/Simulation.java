@@ -13,22 +13,27 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.function.BooleanSupplier;
 
 /**
  * One run of the simulator. The cluster is bootstrapped, then faults occur for a while. After all
- * of them have ended, the cluster has to become healthy again.
+ * of them have ended, the cluster has to become healthy again. A {@link Drill} ends the run.
  */
 public final class Simulation {
 
-  private static final int TRACED = 80;
+  private static final int TRACED = Integer.getInteger("trace", 80);
+  private static final int ROUNDS = 30;
 
   private final Scenario scenario;
   private final World world;
-  private Optional<SimulatedPauses> pauses = Optional.empty();
+  private final UnavoidableOutageCheck outages;
+  private final Optional<SimulatedPauses> pauses;
 
   private Simulation(Scenario scenario, int traced) {
     this.scenario = scenario;
     this.world = new World(scenario, traced);
+    this.outages = new UnavoidableOutageCheck(world);
+    this.pauses = scenario.pauses() ? Optional.of(new SimulatedPauses(world)) : Optional.empty();
   }
 
   /** Runs a scenario. If it fails, it is run again with a trace. */
@@ -39,45 +44,6 @@ public final class Simulation {
         : result;
   }
 
-  /** Like {@link #run(Scenario)}, but an operator also pauses and resumes among the faults. */
-  public static SimulationResult runWithPauses(Scenario scenario) {
-    SimulationResult result = new Simulation(scenario, 0).withPauses().run();
-    return result instanceof SimulationResult.Failed
-        ? new Simulation(scenario, TRACED).withPauses().run()
-        : result;
-  }
-
-  /** Like {@link #run(Scenario)}, but the primaries archive their history files. */
-  public static SimulationResult runWithArchive(Scenario scenario) {
-    SimulationResult result = new Simulation(scenario, 0).withArchive().run();
-    return result instanceof SimulationResult.Failed
-        ? new Simulation(scenario, TRACED).withArchive().run()
-        : result;
-  }
-
-  /** Like {@link #run(Scenario)}, but some nodes have the tag {@code upstream}. */
-  public static SimulationResult runWithCascades(Scenario scenario) {
-    SimulationResult result = new Simulation(scenario, 0).withCascades().run();
-    return result instanceof SimulationResult.Failed
-        ? new Simulation(scenario, TRACED).withCascades().run()
-        : result;
-  }
-
-  private Simulation withCascades() {
-    world.tagUpstreams();
-    return this;
-  }
-
-  private Simulation withArchive() {
-    new SimulatedHistoryArchive(world).start();
-    return this;
-  }
-
-  private Simulation withPauses() {
-    pauses = Optional.of(new SimulatedPauses(world));
-    return this;
-  }
-
   /** Runs a scenario without a trace. */
   public static SimulationResult tryOut(Scenario scenario) {
     return new Simulation(scenario, 0).run();
@@ -86,10 +52,11 @@ public final class Simulation {
   private SimulationResult run() {
     try {
       world.start();
-      until(scenario.setUp(), true);
+      awaitCommit(scenario.setUp(), this::isWell);
+      world.makeDelaysLong(scenario.seed() % 2 == 0);
       world.faultScheduler().startFaults();
       pauses.ifPresent(SimulatedPauses::start);
-      until(scenario.safety(), false);
+      world.runUntil(scenario.safety(), () -> false);
       world.faultScheduler().calm();
       pauses.ifPresent(SimulatedPauses::end);
       world.trace().say(() -> "calm");
@@ -102,22 +69,40 @@ public final class Simulation {
     }
   }
 
-  /** After all faults have ended, the cluster must become healthy within a limited time. */
+  /**
+   * After all faults have ended, writes must resume without waiting for an apply delay. Then the
+   * whole cluster must become healthy.
+   */
   private SimulationResult comeToRest() {
-    long before = world.clients().acknowledged();
-    boolean well = until(scenario.liveness() / 8, true);
-    if (!well && !new UnavoidableOutageCheck(world).holds()) {
-      // It may have had an excuse until now, and managers wait long for a lost state file.
-      well = until(scenario.liveness(), true);
-    }
-    if (!well && new UnavoidableOutageCheck(world).holds()) {
+    world.alsoCheck(new Invariants.FailoversEnd());
+    world.makeDelaysLong(true);
+    boolean writes =
+        recovers(
+            "WritesResume", () -> world.raft().state().operation() instanceof Operation.Steady);
+    world.makeDelaysLong(false);
+    if (!writes || !recovers("Liveness", this::isWell)) {
       return new SimulationResult.Passed(numbers().asExcused());
     }
-    if (!well) {
-      throw new InvariantViolation("Liveness", "not well again: " + describe(before));
-    }
     world.ended();
+    if (scenario.drill()) {
+      new Drill(world).run();
+    }
     return new SimulationResult.Passed(numbers());
+  }
+
+  /** Waits for the condition and a commit. Returns false if the cluster is right to stay down. */
+  private boolean recovers(String property, BooleanSupplier condition) {
+    long before = world.clients().acknowledged();
+    // The time is long, because managers wait long for a lost state file.
+    for (int i = 0; i < ROUNDS; i++) {
+      if (awaitCommit(scenario.liveness() / ROUNDS, condition)) {
+        return true;
+      }
+      if (outages.holds()) {
+        return false;
+      }
+    }
+    throw new InvariantViolation(property, "not well again: " + describe(before));
   }
 
   private RunStatistics.Numbers numbers() {
@@ -130,22 +115,22 @@ public final class Simulation {
   }
 
   private String describe(long acknowledgedBefore) {
-    return "%d commits since, %s"
-        .formatted(world.clients().acknowledged() - acknowledgedBefore, world.raft().state());
+    return "%s, %d commits since, %s"
+        .formatted(
+            world.raft().leader().map(SimulatedManager::waiting),
+            world.clients().acknowledged() - acknowledgedBefore,
+            world.raft().state());
   }
 
-  /**
-   * Runs the simulation for {@code micros}. If {@code endWhenWell} is set, returns true as soon as
-   * the cluster is healthy.
-   */
-  private boolean until(long micros, boolean endWhenWell) {
+  /** Runs for at most {@code micros}, until a commit is acknowledged while the condition holds. */
+  private boolean awaitCommit(long micros, BooleanSupplier condition) {
     long deadline = world.clock().micros() + micros;
     long acknowledged = -1;
     int steps = 0;
     while (world.clock().hasEventUntil(deadline)) {
       world.clock().step();
-      if (endWhenWell && ++steps % 64 == 0) {
-        if (!isWell()) {
+      if (++steps % 64 == 0) {
+        if (!condition.getAsBoolean()) {
           new SimulatedOperator(world).reinitObservedNodes();
           acknowledged = -1;
         } else if (acknowledged < 0) {
@@ -173,7 +158,10 @@ public final class Simulation {
     DurabilityRule rule = primaryEpoch.newestRule().rule();
     List<NodeId> named =
         new ZonePromise(state)
-            .firstStandbys(primaryEpoch.primary(), List.copyOf(standbys), _ -> true);
+            .firstStandbys(
+                primaryEpoch.primary(),
+                standbys.stream().filter(outages::canAcknowledge).toList(),
+                _ -> true);
     int required = Math.min(state.policy().required(), named.size());
     List<NodeId> untagged = named.stream().filter(n -> !state.hasUpstreamTag(n)).toList();
     boolean needsTagged = untagged.size() < required;

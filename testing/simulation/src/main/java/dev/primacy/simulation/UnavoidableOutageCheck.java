@@ -2,11 +2,17 @@ package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
+import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.core.wal.Position;
+import dev.primacy.simulation.postgres.SimulatedHost;
+import dev.primacy.simulation.scenario.HostSettings;
+import java.util.List;
+import java.util.Set;
 
 /**
  * Checks whether a simulated cluster is right to stay down until an operator acts.
@@ -24,7 +30,7 @@ final class UnavoidableOutageCheck {
   }
 
   boolean holds() {
-    if (!world.raft().isLost() && lacksOtherZones(world.raft().state())) {
+    if (!world.raft().isLost() && (areTooFew(world.present()) || mayNoneBePromoted())) {
       return true;
     }
     if (isIntact()) {
@@ -35,7 +41,7 @@ final class UnavoidableOutageCheck {
       return true;
     }
     ClusterState state = world.raft().state();
-    return areTooFew(state) || isBeyondProof(state);
+    return isBeyondProof(state);
   }
 
   /** Whether nothing is lost, and no operator has given a node up. Such a cluster never waits. */
@@ -49,22 +55,63 @@ final class UnavoidableOutageCheck {
    * Whether too few standbys are left to acknowledge a commit, and the policy does not allow
    * commits to wait for fewer.
    */
-  private boolean areTooFew(ClusterState state) {
-    return world.present().size() - 1 < state.policy().required()
-        && state.policy().fallbackInForce().waitWith(state.nodes().size() - 1).isEmpty();
+  boolean areTooFew(Set<NodeId> present) {
+    ClusterState state = world.raft().state();
+    ZonePromise zones = new ZonePromise(state);
+    long left =
+        state
+            .primary()
+            .filter(present::contains)
+            .map(primary ->
+                zones.allowed(primary, present).stream()
+                    .filter(n -> !n.equals(primary) && canAcknowledge(n))
+                    .count())
+            .orElse(present.size() - 1L);
+    return left < state.policy().required() && state.fallbackAfter().isEmpty();
   }
 
-  /** Whether commits must wait for more standbys than are left outside the primary's zone. */
-  private boolean lacksOtherZones(ClusterState state) {
-    ZonePromise zones = new ZonePromise(state);
-    return zones.isMade()
-        && !zones.mayFallBack()
-        && state
+  /** Does not ask the production code, whose answer is under test. */
+  boolean canAcknowledge(NodeId node) {
+    HostSettings host = world.scenario().host(node.name());
+    return host.acknowledge() && !(host.delayed() && world.raft().state().policy().remoteApply());
+  }
+
+  /**
+   * Whether a primary is needed, and no node without {@code promotion: must_not} has or can stream
+   * the newest WAL.
+   */
+  private boolean mayNoneBePromoted() {
+    ClusterState state = world.raft().state();
+    if (state.systemId().isEmpty()
+        || state
             .primary()
-            .filter(primary -> world.agent(primary).isPowered())
-            .filter(primary ->
-                zones.allowed(primary, world.present()).size() < state.policy().required())
-            .isPresent();
+            .filter(n ->
+                world.host(n).isPrimary()
+                    && isEvidenceFor(n, state.primaryEpochs().getLast().grant()))
+            .isPresent()) {
+      return false;
+    }
+    List<SimulatedHost> withData =
+        world.present().stream()
+            .filter(n -> !isGivenUp(n))
+            .map(world::host)
+            .filter(host -> host.hasDataOf(state.systemId()))
+            .toList();
+    List<SimulatedHost> excluded =
+        withData.stream()
+            .filter(host -> world.settingsOf(host.id()).promotion() == PromotionPriority.MUST_NOT)
+            .toList();
+    return !excluded.isEmpty()
+        && withData.stream()
+            .allMatch(host ->
+                excluded.contains(host)
+                    || excluded.stream()
+                        .anyMatch(
+                            other -> end(host).isBefore(end(other)) && !other.canSendWalTo(host)));
+  }
+
+  private static Position end(SimulatedHost host) {
+    return host.wal().orElseThrow().position();
   }
 
   private boolean isBeyondProof(ClusterState state) {

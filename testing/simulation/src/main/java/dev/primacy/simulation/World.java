@@ -15,12 +15,14 @@ import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.core.view.ClusterView;
 import dev.primacy.simulation.engine.EventScheduler;
 import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.engine.Trace;
 import dev.primacy.simulation.postgres.GlobalObserver;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
+import dev.primacy.simulation.scenario.HostSettings;
 import dev.primacy.simulation.scenario.Scenario;
 import dev.primacy.simulation.search.RunStatistics;
 import java.util.ArrayList;
@@ -31,11 +33,13 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 
 /** Contains all parts of one simulated run, and passes each event to the invariants. */
 final class World implements GlobalObserver {
 
   private static final int PAST_ORDERS = 40;
+  private static final long SHORT_DELAY = 1_500_000; // microseconds
 
   private final SimulatedFenceCommands fenceCommands = new SimulatedFenceCommands(this);
   private final Scenario scenario;
@@ -50,7 +54,8 @@ final class World implements GlobalObserver {
   private final List<SimulatedManager> managers = new ArrayList<>();
   private final SimulatedRecordCopies records = new SimulatedRecordCopies();
   private SimulatedRaftLog raft;
-  private Optional<SimulatedCascades> cascades = Optional.empty();
+  private boolean hasLongDelays;
+  private final Optional<SimulatedCascades> cascades;
   private final SimulatedClients clients;
   private final FaultScheduler faultScheduler;
   private final CommitsAcknowledgedByForeignStandbys foreignStandbys =
@@ -66,6 +71,8 @@ final class World implements GlobalObserver {
         new SimulatedRaftLog(this, new CreateCluster(SimulatedRaftLog.CLUSTER, scenario.policy()));
     clients = new SimulatedClients(this);
     faultScheduler = new FaultScheduler(this);
+    cascades = scenario.cascades() ? Optional.of(new SimulatedCascades(this)) : Optional.empty();
+    cascades.ifPresent(invariants::add);
     for (int i = 1; i <= scenario.nodes(); i++) {
       SimulatedHost host =
           new SimulatedHost(
@@ -77,6 +84,8 @@ final class World implements GlobalObserver {
               this,
               scenario.pace(),
               scenario.safeguards());
+      host.configure(
+          scenario.host(host.id().name()).delayed(), scenario.host(host.id().name()).acknowledge());
       network.add(host);
       agents.put(host.id(), new SimulatedAgent(this, host));
     }
@@ -93,12 +102,6 @@ final class World implements GlobalObserver {
     }
   }
 
-  void tagUpstreams() {
-    SimulatedCascades tags = new SimulatedCascades(this);
-    cascades = Optional.of(tags);
-    alsoCheck(tags);
-  }
-
   /** Returns what an agent that starts now reads from its host's file. */
   NodeSettings settingsAtStart(NodeId node) {
     return settingsOf(node).withUpstream(cascades.flatMap(tags -> tags.tagAtStart(node)));
@@ -109,10 +112,50 @@ final class World implements GlobalObserver {
   }
 
   void start() {
+    if (scenario.archive()) {
+      new SimulatedHistoryArchive(this).start();
+    }
     managers.forEach(SimulatedManager::start);
     raft.watch();
     agents.values().forEach(SimulatedAgent::start);
     clients.start();
+    network.hosts().stream().filter(SimulatedHost::isDelayed).forEach(this::passDelay);
+  }
+
+  private void passDelay(SimulatedHost host) {
+    clock.after(
+        random.between(1, SHORT_DELAY),
+        () -> {
+          if (!hasLongDelays) {
+            host.passDelay();
+          }
+          passDelay(host);
+        });
+  }
+
+  /** While this is on, no apply delay ends. It stands for an hour, for which no commit may wait. */
+  void makeDelaysLong(boolean on) {
+    hasLongDelays = on;
+  }
+
+  /** Runs until the condition holds, and returns false if that takes longer than {@code micros}. */
+  boolean runUntil(long micros, BooleanSupplier condition) {
+    long deadline = clock.micros() + micros;
+    while (!condition.getAsBoolean()) {
+      if (!clock.hasEventUntil(deadline)) {
+        return false;
+      }
+      clock.step();
+    }
+    return true;
+  }
+
+  /** Returns what the leader knows, if it has applied the whole log. */
+  Optional<ClusterView> leaderView() {
+    return raft.leader()
+        .filter(SimulatedManager::runs)
+        .map(leader -> leader.controller().view(leader.now()))
+        .filter(view -> view.state().revision() == raft.state().revision());
   }
 
   Controller newController(int applied, SortedMap<NodeId, NodeHighWaterMark> remembered) {
@@ -227,7 +270,17 @@ final class World implements GlobalObserver {
   }
 
   NodeSettings settingsOf(NodeId node) {
-    return NodeSettings.at(Network.address(node.name())).inZone(scenario.zoneOf(node.name()));
+    HostSettings host = scenario.host(node.name());
+    String address = Network.address(node.name());
+    return new NodeSettings(
+        address,
+        address,
+        host.acknowledge(),
+        true,
+        Optional.empty(),
+        false,
+        host.promotion(),
+        host.zone());
   }
 
   EventScheduler clock() {

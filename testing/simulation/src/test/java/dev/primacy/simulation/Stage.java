@@ -59,7 +59,12 @@ public final class Stage {
         && primaryEpoch().rules().size() == 1
         && primaryEpoch().newestRule().rule().required() == required
         && primaryEpoch().newestRule().rule().syncStandbys().size()
-            == (required == 0 ? 0 : new ZonePromise(state).allowed(primary(), standbys()).size())
+            == (required == 0
+                ? 0
+                : new ZonePromise(state)
+                    .allowed(primary(), standbys()).stream()
+                        .filter(node -> logged(node).settings().acknowledge())
+                        .count())
         && standbys().stream().allMatch(node -> logged(node).grant().isPresent());
   }
 

@@ -6,32 +6,15 @@ import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.simulation.scenario.Scenario;
 import dev.primacy.simulation.scenario.ScenarioDraft;
-import dev.primacy.simulation.search.Search;
 import java.util.List;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests {@code synchronous.other_zone} among random faults, and at the loss of a zone. */
+/** Tests {@code synchronous.other_zone} at the loss of a zone. */
 @ExtendWith(LowestPriority.class)
 final class ZoneLossTest {
-
-  @Test
-  void noSeedBreaksAnInvariant() throws InterruptedException {
-    Long one = Long.getLong("seed");
-    long count = one == null ? Long.getLong("seeds", 500) / 50 : 1;
-
-    Search.Findings found =
-        new Search(seed -> Simulation.run(Scenario.drawnInZones(seed)), false)
-            .over(one == null ? 1 : one, count);
-
-    System.out.printf("in zones: %s in %.1f s%n", found.sum(), found.seconds());
-    assertThat(found.failed().stream().map(f -> f.seed() + " " + f.invariant()))
-        .as(() -> found.failed().getFirst().report())
-        .isEmpty();
-  }
 
   /** Six nodes and three managers. The invariants check that no commit is lost. */
   @ParameterizedTest

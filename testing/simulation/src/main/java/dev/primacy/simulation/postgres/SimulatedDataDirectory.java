@@ -41,6 +41,12 @@ final class SimulatedDataDirectory {
    */
   long partBytes;
 
+  /**
+   * How far a standby has replayed. Null if recovery needs all WAL to become consistent, as in a
+   * copy or a former primary.
+   */
+  @Nullable SimulatedWalRecord consistentAt;
+
   Optional<Upstream> upstream = Optional.empty();
   Optional<SimulatedArchive> archive = Optional.empty();
   SimulatedReplayBlockReason hold = SimulatedReplayBlockReason.NONE;

@@ -28,4 +28,8 @@ public record SimulatedDurations(
     long senderTimeout,
     long segmentBytes,
     int polls,
-    long walKept) {}
+    long walKept) {
+
+  /** How long an agent lets a shutdown wait for a silent standby. A real one waits 3 s. */
+  public static final long STALLED_SHUTDOWN = 600_000;
+}

@@ -174,13 +174,12 @@ final class SimulatedEffectSteps {
     });
   }
 
+  /** Only begins the shutdown. Later observations notice its end. */
   private List<Part> stopCleanly() {
-    return List.of(
-        () -> {
-          host.running().filter(i -> !i.isRecovering()).ifPresent(SimulatedInstance::beginToStop);
-          return Outcome.DONE;
-        },
-        () -> until(() -> !host.isStopping()));
+    return List.of(() -> {
+      host.running().filter(i -> !i.isRecovering()).ifPresent(SimulatedInstance::beginToStop);
+      return Outcome.DONE;
+    });
   }
 
   private List<Part> checkpoint(long number) {
@@ -413,7 +412,10 @@ final class SimulatedEffectSteps {
         () -> source(effect.source()).isPresent() ? Outcome.DONE : Outcome.FAILED,
         () ->
             onDisk(disk -> {
-              if (host.isPrimary() || host.survivesSignals()) {
+              // A standby must replay all its WAL before it can be rewound.
+              if (host.isPrimary()
+                  || host.survivesSignals()
+                  || host.running().filter(i -> i.recovery().awaitsDelay()).isPresent()) {
                 return Outcome.FAILED;
               }
               host.killServer();
@@ -444,6 +446,7 @@ final class SimulatedEffectSteps {
     copy.names = SimulatedSyncStandbyNames.SENTINEL;
     copy.standbySignal = true;
     copy.wasPrimary = false;
+    copy.hold = SimulatedReplayBlockReason.NONE;
     host.disk(copy);
     return Outcome.DONE;
   }

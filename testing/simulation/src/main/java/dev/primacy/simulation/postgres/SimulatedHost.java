@@ -42,6 +42,9 @@ public final class SimulatedHost {
   private long answersSince;
   private @Nullable SimulatedDataDirectory disk;
   private boolean halfRewound;
+  private boolean delayed;
+  private boolean keepsAllWal;
+  private boolean acknowledges = true;
   private @Nullable SimulatedInstance instance;
   private @Nullable SimulatedDataDirectory backup;
   private boolean survivesSignals;
@@ -72,6 +75,38 @@ public final class SimulatedHost {
 
   public NodeId id() {
     return id;
+  }
+
+  /**
+   * Sets the apply delay and the tag {@code acknowledge}. They belong to the host, not to its data.
+   */
+  public void configure(boolean hasApplyDelay, boolean mayAcknowledge) {
+    delayed = hasApplyDelay;
+    acknowledges = mayAcknowledge;
+  }
+
+  /** Ends the fault that WAL is removed which a standby still needs. */
+  public void keepAllWal() {
+    keepsAllWal = true;
+  }
+
+  long walKept() {
+    return keepsAllWal ? Long.MAX_VALUE : pace.walKept();
+  }
+
+  public boolean isDelayed() {
+    return delayed;
+  }
+
+  boolean acknowledges() {
+    return acknowledges;
+  }
+
+  /** Lets the apply delay of all WAL end that the standby has now. */
+  public void passDelay() {
+    running()
+        .filter(i -> i.isRecovering() && !i.isFrozen())
+        .ifPresent(i -> i.recovery().passDelay());
   }
 
   /** Sets the action that runs when the postmaster has ended. */
@@ -338,6 +373,15 @@ public final class SimulatedHost {
     return instance != null && instance.isReady() && !instance.isRecovering();
   }
 
+  /** Whether the other host could stream from this one, without a rewind or a clone. */
+  public boolean canSendWalTo(SimulatedHost other) {
+    long oldest = running().map(SimulatedInstance::oldestWal).orElse(0L);
+    return other
+        .wal()
+        .filter(end -> end.end() >= oldest && wal().filter(end::isIn).isPresent())
+        .isPresent();
+  }
+
   /** Its WAL, up to the last written record. */
   public Optional<SimulatedWalRecord> wal() {
     return Optional.ofNullable(disk).map(d -> d.written);
@@ -377,6 +421,9 @@ public final class SimulatedHost {
       throw new IllegalStateException("nothing to start on " + id);
     }
     disk.cleanEnd = Optional.empty();
+    if (delayed && disk.hold == SimulatedReplayBlockReason.NONE) {
+      disk.hold = SimulatedReplayBlockReason.DELAYED;
+    }
     SimulatedInstance next = new SimulatedInstance(this, disk, ++incarnations, asStandby);
     instance = next;
     survivesSignals = false;

@@ -21,6 +21,7 @@ final class SimulatedInstance {
   private boolean recovering;
   private boolean promoting;
   private boolean stopping;
+  private long stoppingSince;
   private boolean orphaned;
   private final SimulatedStartupProcess recovery;
 
@@ -34,6 +35,11 @@ final class SimulatedInstance {
     this.sync = new SimulatedSyncWait(this, !disk.names.asksNobody());
     // Recovery begins at the last checkpoint.
     SimulatedWalRecord from = recovering ? disk.written.back(host.random().below(6)) : disk.written;
+    if (recovering && host.isDelayed()) {
+      // An apply delay holds only once the data are consistent.
+      from = disk.consistentAt == null ? disk.written : disk.consistentAt;
+      disk.consistentAt = from;
+    }
     this.recovery = new SimulatedStartupProcess(this, from);
   }
 
@@ -109,6 +115,7 @@ final class SimulatedInstance {
   void beginToStop() {
     if (!stopping) {
       stopping = true;
+      stoppingSince = host.clock().micros();
       disk.written =
           disk.written.followedBy(new SimulatedWalRecord.Payload.Noise(), disk.written.timeline());
       disk.flushed = disk.written;
@@ -128,6 +135,14 @@ final class SimulatedInstance {
             endWhenAllIsSent();
           }
         });
+  }
+
+  void endWalsendersIfShutdownStalls() {
+    if (stopping
+        && !isFrozen()
+        && host.clock().micros() - stoppingSince > SimulatedDurations.STALLED_SHUTDOWN) {
+      endWalsenders();
+    }
   }
 
   boolean isStopping() {
@@ -193,6 +208,7 @@ final class SimulatedInstance {
     disk.histories.put(timeline.number(), new SimulatedDataDirectory.HistoryFile(first.lineage()));
     disk.standbySignal = false;
     disk.wasPrimary = true;
+    disk.consistentAt = null;
     recovery.leave(first);
     recovering = false;
     worksSince = host.clock().micros();
@@ -204,7 +220,7 @@ final class SimulatedInstance {
 
   /** Where the WAL begins that this server still has. */
   long oldestWal() {
-    long usual = Math.max(0, disk.flushed.end() - pace().walKept());
+    long usual = Math.max(0, disk.flushed.end() - host.walKept());
     return disk.cloneSlots.values().stream().reduce(usual, Math::min);
   }
 
@@ -277,10 +293,15 @@ final class SimulatedInstance {
 
   /**
    * The WAL that it can send to standbys: its own flushed WAL, or as a standby, what it has
-   * replayed.
+   * replayed. While its replay waits, it sends on what it has received.
    */
   SimulatedWalRecord sendable() {
-    return recovering ? recovery.replayed() : disk.flushed;
+    if (!recovering) {
+      return disk.flushed;
+    }
+    return recovery.awaitsDelay() && recovery.seenEnd().timeline().equals(recovery.timeline())
+        ? recovery.seenEnd()
+        : recovery.replayed();
   }
 
   /** Time since which it has worked in its present role without a pause. */

@@ -53,7 +53,8 @@ public final class SimulatedServer implements LocalServer {
   @Override
   public void noteGoal(Goal goal) {
     observing = goal.isObserving();
-    suspendsApplyDelay = goal.suspendsApplyDelay();
+    suspendsApplyDelay =
+        goal.suspendsApplyDelay() || (goal instanceof Goal.Rebuild && host.acknowledges());
   }
 
   @Override
@@ -63,6 +64,8 @@ public final class SimulatedServer implements LocalServer {
       return currentFacts();
     }
 
+    Optional.ofNullable(host.instance())
+        .ifPresent(SimulatedInstance::endWalsendersIfShutdownStalls);
     revertSettings();
     LocalFacts facts = currentFacts().withRewindPending(isRewindPending());
     if (facts.server() instanceof ObservedServer.Standby standby && !acting) {

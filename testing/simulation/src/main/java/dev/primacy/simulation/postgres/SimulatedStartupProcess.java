@@ -88,6 +88,12 @@ final class SimulatedStartupProcess {
     hold(record);
     disk.partBytes = isNews ? partBytes : disk.partBytes;
     receivedSince = true;
+    if (awaitsDelay()) {
+      if (!timeline().equals(disk.flushed.timeline())) {
+        replayAll(); // only commits are delayed, not the start of a timeline
+      }
+      server.links().forEach(SimulatedReplicationConnection::ship);
+    }
     replaySoon();
   }
 
@@ -134,15 +140,29 @@ final class SimulatedStartupProcess {
         () -> {
           replaying = false;
           if (goesOn() && !isHeld()) {
-            boolean newTimeline = !replayed.timeline().equals(disk.flushed.timeline());
-            replayed = disk.flushed;
-            if (newTimeline) {
-              server.endWalsenders(); // standbys reconnect and fetch the history first
-            }
-            server.links().forEach(SimulatedReplicationConnection::ship);
-            receiveSoon();
+            replayAll();
           }
         });
+  }
+
+  void passDelay() {
+    replayAll();
+    reconsiderUpstream();
+  }
+
+  boolean awaitsDelay() {
+    return goesOn() && disk.hold == SimulatedReplayBlockReason.DELAYED && isHeld();
+  }
+
+  private void replayAll() {
+    boolean newTimeline = !replayed.timeline().equals(disk.flushed.timeline());
+    replayed = disk.flushed;
+    disk.consistentAt = replayed;
+    if (newTimeline) {
+      server.endWalsenders(); // standbys reconnect and fetch the history first
+    }
+    server.links().forEach(SimulatedReplicationConnection::ship);
+    receiveSoon();
   }
 
   void receiveSoon() {

@@ -11,7 +11,8 @@ import java.util.List;
  * The parameters of one simulated run: the size and speed of the simulated cluster, and the faults
  * that may occur. Times are in microseconds.
  *
- * @param zones over how many zones the nodes are spread in turn; 0 if they have none
+ * @param hosts the settings of the nodes n1, n2 and so on
+ * @param batch how long a busy manager collects observations before it decides once for all
  * @param meanFaultInterval mean time between two faults
  * @param targetedFaultChance probability of a fault right after an entry of the log
  * @param savesEvery how often a manager saves how far each node has come
@@ -19,12 +20,15 @@ import java.util.List;
  * @param destructions how often data or an agent's memory may be lost
  * @param lostHosts how many hosts may be lost for good
  * @param fenceCommands whether the managers can switch hosts off
+ * @param cascades whether some nodes have the tag {@code upstream}
+ * @param archive whether the primaries archive their history files
+ * @param pauses whether an operator pauses and resumes among the faults
+ * @param drill whether the run ends with a test of what {@code check} and a preflight promise
  */
 public record Scenario(
     long seed,
-    int nodes,
+    List<HostSettings> hosts,
     int managers,
-    int zones,
     Policy policy,
     SimulatedDurations pace,
     Safeguards safeguards,
@@ -32,6 +36,7 @@ public record Scenario(
     double loss,
     long fsync,
     long tick,
+    long batch,
     long heartbeat,
     long keepAlive,
     long election,
@@ -48,12 +53,17 @@ public record Scenario(
     long setUp,
     long safety,
     long liveness,
-    boolean fenceCommands) {
+    boolean fenceCommands,
+    boolean cascades,
+    boolean archive,
+    boolean pauses,
+    boolean drill) {
 
   /** Short, like all times in the simulator. */
   public static final Duration DATA_PATIENCE = Duration.ofMillis(300);
 
   public Scenario {
+    hosts = List.copyOf(hosts);
     faults = List.copyOf(faults);
   }
 
@@ -63,14 +73,17 @@ public record Scenario(
     return new AgentLoop.Pace(beat, beat.dividedBy(5), beat.dividedBy(5), beat);
   }
 
-  /** Returns the zone of a node or a manager, by the number in its name. */
-  public String zoneOf(String name) {
-    return zones == 0 ? "" : "z" + Integer.parseInt(name.substring(1)) % zones;
+  public int nodes() {
+    return hosts.size();
   }
 
-  /** Like {@link #drawn}, but commits must wait for another one of two or three zones. */
-  public static Scenario drawnInZones(long seed) {
-    return ScenarioDraft.wide(seed).promisesZones(2 + (int) (seed % 2)).build();
+  /** Returns the settings of a node's or a manager's host, by the number in its name. */
+  public HostSettings host(String name) {
+    return hosts.get(Integer.parseInt(name.substring(1)) - 1);
+  }
+
+  public String zoneOf(String name) {
+    return host(name).zone();
   }
 
   /** Creates a scenario from the seed. Each has a few kinds of faults, at its own rates. */

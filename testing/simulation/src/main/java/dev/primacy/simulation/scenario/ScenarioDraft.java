@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.engine.SeededRandom;
@@ -13,6 +14,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /**
  * Builds the {@link Scenario} of a simulated run. Every value is drawn from the seed, unless a test
@@ -52,9 +56,16 @@ public final class ScenarioDraft {
   private int nodes;
   private int managers;
   private int zones;
+  private final SortedMap<Integer, HostSettings> hosts = new TreeMap<>();
+  private boolean otherZone;
+  private boolean cascades;
+  private boolean archive;
+  private boolean pauses;
+  private boolean drill;
+  private long batch;
   private int required;
   private AsyncFallbackPolicy degrade;
-  private long lossBound;
+  private LossPolicy lossPolicy;
   private Optional<LeaseTerms> lease;
   private Policy.Budget budget;
   private long drop;
@@ -97,7 +108,7 @@ public final class ScenarioDraft {
                 new AsyncFallbackPolicy.Never(),
                 new AsyncFallbackPolicy.BySize(),
                 new AsyncFallbackPolicy.After(Duration.ofMillis(random.between(100, 800)))));
-    lossBound = random.chance(0.5) ? 0 : 2000;
+    lossPolicy = LossPolicy.ofDataLoss(random.chance(0.5) ? 0 : 2000);
     lease = someLease();
     budget = someBudget();
     drop = random.between(100, 400);
@@ -126,19 +137,56 @@ public final class ScenarioDraft {
     walKept = someWalKept();
   }
 
-  /** Creates a scenario with a few kinds of faults, and enough time to recover afterwards. */
+  /**
+   * Creates a scenario with any combination of features, a few kinds of faults, and enough time to
+   * recover afterwards.
+   */
   static ScenarioDraft wide(long seed) {
     ScenarioDraft draft = new ScenarioDraft(seed);
-    SeededRandom fences = new SeededRandom(seed ^ 0x3C6EF372FE94F82BL);
-    draft.fenceCommands = fences.chance(0.4);
-    if (draft.fenceCommands && fences.chance(0.5)) {
-      draft.withFenceCommands();
-    }
+    draft.drill = true;
+    draft.batch = draft.random.oneOf(List.of(0L, 5L, 15L, 15L, 30L)) * MILLI;
+    draft.drawFeatures();
     // A slow standby could never catch up with a primary that keeps only a few records.
     return draft.walKept == Long.MAX_VALUE
             && new SeededRandom(seed ^ 0x510E527FADE682D1L).chance(0.15)
         ? draft.slowed()
         : draft;
+  }
+
+  /** Draws each feature independently of the others. */
+  private void drawFeatures() {
+    nodes = random.chance(0.05) ? random.oneOf(List.of(1, 6)) : nodes;
+    zones = random.oneOf(List.of(0, 0, 2, 3));
+    otherZone = zones > 0 && random.chance(0.5);
+    cascades = random.chance(0.25);
+    archive = random.chance(0.7);
+    pauses = random.chance(0.2);
+    fenceCommands = random.chance(0.4);
+    lossPolicy = someLossPolicy(random);
+    double prioritized = random.oneOf(List.of(0.0, 0.6));
+    double notAcknowledging = random.oneOf(List.of(0.0, 0.0, 0.3));
+    double delayed = random.oneOf(List.of(0.0, 0.0, 0.3));
+    for (int i = 1; i <= nodes; i++) {
+      host(
+          i,
+          new HostSettings(
+              zone(random.chance(0.7) ? i : random.below(6)),
+              random.chance(prioritized)
+                  ? random.oneOf(List.of(PromotionPriority.values()))
+                  : PromotionPriority.NEUTRAL,
+              !random.chance(notAcknowledging),
+              random.chance(delayed)));
+    }
+  }
+
+  public static LossPolicy someLossPolicy(SeededRandom random) {
+    long bytes = random.oneOf(List.of(0L, 2000L, 1L << 30));
+    return random.oneOf(
+        List.of(LossPolicy.AUTO, LossPolicy.ofDataLoss(bytes), LossPolicy.ofLagLastSeen(bytes)));
+  }
+
+  private String zone(int number) {
+    return zones == 0 ? "" : "z" + number % zones;
   }
 
   /** Creates a scenario in which everything is slow, and nothing fails. */
@@ -162,6 +210,8 @@ public final class ScenarioDraft {
     reload *= own.between(2, 8);
     replay = own.between(10, 100) * MILLI;
     promotion = own.between(10, 2 * grace) * MILLI;
+    // As in production, the limit is longer than the second that one slow effect may add.
+    isolationLimit = isolationLimit.map(limit -> limit.plusSeconds(1));
     return this;
   }
 
@@ -268,7 +318,18 @@ public final class ScenarioDraft {
   /** Spreads the nodes over so many zones, and lets commits wait for another one. */
   public ScenarioDraft promisesZones(int number) {
     zones = number;
+    otherZone = true;
     required = Math.max(1, required);
+    return this;
+  }
+
+  public ScenarioDraft host(int number, HostSettings settings) {
+    hosts.put(number, settings);
+    return this;
+  }
+
+  ScenarioDraft withArchive() {
+    archive = true;
     return this;
   }
 
@@ -277,13 +338,13 @@ public final class ScenarioDraft {
     return this;
   }
 
-  ScenarioDraft degradesAfterMillis(long millis) {
+  public ScenarioDraft degradesAfterMillis(long millis) {
     degrade = new AsyncFallbackPolicy.After(Duration.ofMillis(millis));
     return this;
   }
 
   public ScenarioDraft lossBound(long bytes) {
-    lossBound = bytes;
+    lossPolicy = LossPolicy.ofDataLoss(bytes);
     return this;
   }
 
@@ -294,7 +355,7 @@ public final class ScenarioDraft {
 
   public ScenarioDraft withFenceCommands() {
     fenceCommands = true;
-    lossBound = 1 << 30; // all that a primary writes while such a command runs
+    lossBound(1 << 30); // all that a primary writes while such a command runs
     return this;
   }
 
@@ -369,25 +430,27 @@ public final class ScenarioDraft {
             caughtUp);
     return new Scenario(
         seed,
-        nodes,
+        IntStream.rangeClosed(1, nodes)
+            .mapToObj(i -> hosts.getOrDefault(i, HostSettings.inZone(zone(i))))
+            .toList(),
         managers,
-        zones,
         new Policy(
             Math.min(nodes - 1, required),
             degrade,
-            LossPolicy.ofDataLoss(lossBound),
+            lossPolicy,
             times,
             lease,
             budget,
             isolationLimit,
             false,
-            zones > 0),
+            otherZone && required > 0 && nodes > 1),
         pace(),
         safeguards,
         random.between(100, 1000),
         loss,
         random.between(100, 2000),
         Math.max(5000, heartbeat / 3),
+        batch,
         heartbeat,
         random.between(200_000, 1_500_000),
         random.between(50_000, 300_000),
@@ -404,7 +467,11 @@ public final class ScenarioDraft {
         setUp,
         safety,
         liveness,
-        fenceCommands);
+        fenceCommands,
+        cascades,
+        archive,
+        pauses,
+        drill);
   }
 
   /** Limits the number of lost hosts, so that the policy still allows the rest to write. */

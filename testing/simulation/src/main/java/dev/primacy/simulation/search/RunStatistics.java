@@ -21,6 +21,8 @@ public final class RunStatistics {
   private int rebuilt;
   private int faults;
   private int recovered;
+  private int faultDrills;
+  private int switchoverDrills;
 
   public void appended(ReplicatedCommand command, ClusterState after) {
     switch (command) {
@@ -71,6 +73,14 @@ public final class RunStatistics {
     faults++;
   }
 
+  public void faultDrill() {
+    faultDrills++;
+  }
+
+  public void switchoverDrill() {
+    switchoverDrills++;
+  }
+
   public void recovered() {
     recovered++;
   }
@@ -90,6 +100,8 @@ public final class RunStatistics {
         rules,
         rebuilt,
         recovered,
+        faultDrills,
+        switchoverDrills,
         acknowledged,
         0);
   }
@@ -108,10 +120,12 @@ public final class RunStatistics {
       long rules,
       long rebuilt,
       long recovered,
+      long faultDrills,
+      long switchoverDrills,
       long acknowledged,
       long excused) {
 
-    static final Numbers NONE = new Numbers(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
+    static final Numbers NONE = new Numbers(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
     Numbers plus(Numbers other) {
       return new Numbers(
@@ -127,6 +141,8 @@ public final class RunStatistics {
           rules + other.rules,
           rebuilt + other.rebuilt,
           recovered + other.recovered,
+          faultDrills + other.faultDrills,
+          switchoverDrills + other.switchoverDrills,
           acknowledged + other.acknowledged,
           excused + other.excused);
     }
@@ -145,6 +161,8 @@ public final class RunStatistics {
           rules,
           rebuilt,
           recovered,
+          faultDrills,
+          switchoverDrills,
           acknowledged,
           1);
     }

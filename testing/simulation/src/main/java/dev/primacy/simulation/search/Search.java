@@ -3,9 +3,12 @@ package dev.primacy.simulation.search;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
+import java.util.stream.Collectors;
 
 /**
  * Searches for seeds whose simulated run fails. The runs are independent of each other, and use all
@@ -20,7 +23,17 @@ public final class Search {
    * @param failed all runs that failed, lowest seed first
    */
   public record Findings(
-      RunStatistics.Numbers sum, List<SimulationResult.Failed> failed, double seconds) {}
+      RunStatistics.Numbers sum, List<SimulationResult.Failed> failed, double seconds) {
+
+    public SortedMap<String, List<Long>> seedsByInvariant() {
+      return failed.stream()
+          .collect(
+              Collectors.groupingBy(
+                  SimulationResult.Failed::invariant,
+                  TreeMap::new,
+                  Collectors.mapping(SimulationResult.Failed::seed, Collectors.toList())));
+    }
+  }
 
   private final LongFunction<SimulationResult> run;
   private final boolean stopAtFirst;

@@ -297,9 +297,11 @@ public final class CanaryWorlds {
                 .reloadsInMillis(60)
                 .degradesAfterMillis(30));
     worlds.put(Safeguard.SKIP_ORDERED_TIMELINES, CanaryWorlds::lostPromotions);
-    worlds.put(Safeguard.SKIP_ARCHIVED_TIMELINES, CanaryWorlds::lostPromotions);
-    worlds.put(Safeguard.ARCHIVE_SKIPPED_TIMELINES, s -> lostPromotions(s).livenessMillis(16_000));
-    worlds.put(Safeguard.SKIPPED_HISTORY_IS_EXACT, CanaryWorlds::lostPromotions);
+    worlds.put(Safeguard.SKIP_ARCHIVED_TIMELINES, s -> lostPromotions(s).withArchive());
+    worlds.put(
+        Safeguard.ARCHIVE_SKIPPED_TIMELINES,
+        s -> lostPromotions(s).withArchive().livenessMillis(16_000));
+    worlds.put(Safeguard.SKIPPED_HISTORY_IS_EXACT, s -> lostPromotions(s).withArchive());
     // A server that cannot start again loses no data, but never recovers.
     worlds.put(
         Safeguard.DELETE_STALE_HISTORY_FILES,

@@ -78,12 +78,6 @@ final class CanaryTest {
           Safeguard.ALIVE_IF_STANDBY_CONNECTS,
           Safeguard.UNREACHABLE_NEEDS_MAJORITY);
 
-  private static final List<Safeguard> OF_THE_ARCHIVE =
-      List.of(
-          Safeguard.SKIP_ARCHIVED_TIMELINES,
-          Safeguard.ARCHIVE_SKIPPED_TIMELINES,
-          Safeguard.SKIPPED_HISTORY_IS_EXACT);
-
   @BeforeAll
   static void readSeeds() throws IOException {
     for (String line : Files.readAllLines(SEED_FILE)) {
@@ -123,18 +117,12 @@ final class CanaryTest {
   /** Fails if this safeguard alone makes the difference. */
   private static SimulationResult missing(Safeguard safeguard, Safeguards safeguards, long seed) {
     SimulationResult without =
-        tryOut(safeguard, CanaryWorlds.of(safeguard, seed).safeguards(safeguards).build());
+        Simulation.tryOut(CanaryWorlds.of(safeguard, seed).safeguards(safeguards).build());
     boolean found =
         isFound(safeguard, without)
             && !isByChance(safeguard, without)
-            && !isFound(safeguard, tryOut(safeguard, allSafeguards(safeguard, seed)));
+            && !isFound(safeguard, Simulation.tryOut(allSafeguards(safeguard, seed)));
     return found ? without : new SimulationResult.Passed(RunStatistics.Numbers.NONE);
-  }
-
-  private static SimulationResult tryOut(Safeguard safeguard, Scenario scenario) {
-    return OF_THE_ARCHIVE.contains(safeguard)
-        ? Simulation.runWithArchive(scenario)
-        : Simulation.tryOut(scenario);
   }
 
   /** Only the detector's safeguards protect against a needless failover. */

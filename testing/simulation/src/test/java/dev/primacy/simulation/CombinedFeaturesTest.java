@@ -1,0 +1,63 @@
+package dev.primacy.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.cluster.ZonePromise;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.simulation.postgres.SimulatedHost;
+import dev.primacy.simulation.scenario.HostSettings;
+import dev.primacy.simulation.scenario.ScenarioDraft;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** Schedules in which writes once stopped on real servers. The search draws them only rarely. */
+final class CombinedFeaturesTest {
+
+  private static final NodeId N1 = new NodeId("n1");
+  private static final NodeId N2 = new NodeId("n2");
+  private static final NodeId N3 = new NodeId("n3");
+
+  @Test
+  void aSwitchoverDoesNotWaitForTheZoneFallbackAgain() {
+    Stage stage = withPrimaryN1(ScenarioDraft.tight(1).promisesZones(2).degradesAfterMillis(100));
+    stage.agent(N2).power(false);
+    stage.until("the fallback", () -> new ZonePromise(stage.state()).hasFallenBack());
+    stage.commits(5);
+    new SimulatedOperator(stage.world()).changeFallback(Duration.ofHours(1));
+
+    new Drill(stage.world()).requireBoundedGap(N3);
+
+    assertThat(stage.primary()).isEqualTo(N3);
+  }
+
+  @Test
+  void writesDoNotWaitForTheRewindOfADelayedStandby() {
+    Stage stage =
+        withPrimaryN1(
+            ScenarioDraft.tight(1)
+                .host(3, new HostSettings("", PromotionPriority.MUST_NOT, false, true)));
+    SimulatedHost delayed = stage.world().host(N3);
+    stage.until("n3 streams", () -> delayed.lastHeard(stage.world().host(N1)).isPresent());
+    stage.world().makeDelaysLong(true);
+    stage.agent(N2).power(false);
+    stage.pass(100);
+    stage.agent(N3).crash(); // so that n2 cannot fetch the WAL that it lacks
+    stage.agent(N1).power(false);
+    stage.agent(N2).power(true);
+    stage.until("n2 is chosen", () -> stage.primary().equals(N2));
+    stage.agent(N3).start();
+    stage.pass(1000);
+
+    stage.agent(N1).power(true);
+
+    stage.commits(5);
+  }
+
+  private static Stage withPrimaryN1(ScenarioDraft draft) {
+    Stage stage = new Stage(draft.build(), 40);
+    new SimulatedOperator(stage.world()).moveTo(N1);
+    stage.until("n1 is primary", () -> stage.isWell() && stage.primary().equals(N1));
+    return stage;
+  }
+}
