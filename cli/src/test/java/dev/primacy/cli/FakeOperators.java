@@ -76,7 +76,8 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   private volatile StatusResponse status = Answers.status();
   private volatile boolean losesNothing;
   private volatile boolean isUnseen;
-  private volatile String obstacle = "";
+  private volatile boolean needsOperator;
+private volatile String obstacle = "";
   private volatile List<PreflightWarning> warnings = List.of();
   private volatile Outcome outcome = Outcome.OUTCOME_CONFIRMED;
   private final FakeRecovery recovery = new FakeRecovery(this::reportStatus);
@@ -128,7 +129,9 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   }
 
   /** From now on something stands in the way of every switchover. */
-  public void hinder(String found) {
+  public void hinderForGood(String found) { needsOperator = true; hinder(found); }
+
+public void hinder(String found) {
     obstacle = found;
   }
 
@@ -220,7 +223,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
             .setOperation(accepts ? SWITCHOVER : 0)
             .addFindings(
                 SwitchoverFinding.newBuilder()
-                    .setCheck(SwitchoverCheck.SWITCHOVER_CHECK_TARGET_STREAMS)
+                    .setCheck(SwitchoverCheck.SWITCHOVER_CHECK_TARGET_STREAMS).setNeedsOperator(needsOperator)
                     .setPassed(obstacle.isEmpty())
                     .setFound(obstacle.isEmpty() ? "n1 streams from the primary" : obstacle))
             .addAllWarnings(warnings)

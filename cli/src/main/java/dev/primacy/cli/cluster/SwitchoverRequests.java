@@ -11,7 +11,7 @@ import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
+
 
 /**
  * Requests a switchover, and waits while its obstacles may end by themselves. Soon after another
@@ -20,11 +20,7 @@ import java.util.Set;
 final class SwitchoverRequests {
 
   private static final Duration PAUSE = Duration.ofMillis(250);
-  private static final Set<SwitchoverCheck> NEED_AN_OPERATOR =
-      Set.of(
-          SwitchoverCheck.SWITCHOVER_CHECK_NOTHING_ELSE_UNDER_WAY,
-          SwitchoverCheck.SWITCHOVER_CHECK_TARGET_KNOWN,
-          SwitchoverCheck.SWITCHOVER_CHECK_TARGET_MAY_BE_PRIMARY);
+  
 
   private final ManagerClient managers;
   private final SwitchoverRequest request;
@@ -59,14 +55,19 @@ final class SwitchoverRequests {
   static boolean isWorthWaiting(SwitchoverResponse answer) {
     List<SwitchoverFinding> obstacles = obstacles(answer);
     return !obstacles.isEmpty()
-        && obstacles.stream().noneMatch(f -> NEED_AN_OPERATOR.contains(f.getCheck()));
+        && obstacles.stream().noneMatch(f -> f.getNeedsOperator() || f.getCheck() == SwitchoverCheck.SWITCHOVER_CHECK_NOTHING_ELSE_UNDER_WAY);
   }
 
   SwitchoverResponse dryRun() {
     return managers.query(o -> o.switchover(request.toBuilder().setDryRun(true).build()));
   }
 
-  /** Returns the last answer. Its operation is 0 if no switchover was begun within the limit. */
+  /** Like {@link #send}, but begins nothing. */
+SwitchoverResponse dryRun(Duration limit) {
+return new Poller(limit, PAUSE).until(() -> Optional.of(dryRun()).filter(a -> !isWorthWaiting(a))).orElseGet(this::dryRun);
+}
+
+/** Returns the last answer. Its operation is 0 if no switchover was begun within the limit. */
   SwitchoverResponse send(Duration limit) {
     var _ = new Poller(limit, PAUSE).until(() -> sendOnce().filter(a -> !isWorthWaiting(a)));
     if (last.getOperation() == 0 && unanswered.isPresent()) {

@@ -151,7 +151,7 @@ final class RecoverManagersCommand extends RemoteCommand {
           .out()
           .println(
               "The new group will then take over the clusters from the records that their agents"
-                  + " keep.");
+                  + " keep. Only that group can check the nodes, so it may still refuse if an agent does not answer.");
       return false;
     }
     ConfirmationPrompt.ask(context, yes, "Form a new group of managers?");

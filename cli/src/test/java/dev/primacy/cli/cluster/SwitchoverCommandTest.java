@@ -1,5 +1,8 @@
 package dev.primacy.cli.cluster;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -95,18 +98,25 @@ final class SwitchoverCommandTest extends CommandFixture {
     assertThat(err()).hasLineCount(1).contains("no node 'n9'");
   }
 
-  @Test
-  void waitsForATargetThatIsAboutToStream() throws Exception {
-    manager.hinder("n1 does not stream from the primary");
-    CompletableFuture<Integer> exit =
-        CompletableFuture.supplyAsync(
-            () -> run("switchover", "--to", "n1", "--yes"), Thread::startVirtualThread);
+  @ParameterizedTest
+@ValueSource(strings = {"--yes", "--dry-run"})
+void doesNotWaitForWhatOnlyAnOperatorCanEnd(String mode) {
+manager.hinderForGood("n1 streams from another standby");
+assertThat(run("switchover", mode, "--wait", "1")).isEqualTo(1);
+assertThat(out()).isEqualTo("NO  n1 streams from another standby\n");
+assertThat(err()).doesNotContain("waiting");
+}
+
+@ParameterizedTest
+@CsvSource({"--yes, 1", "--dry-run, 0"})
+void waitsForATargetThatIsAboutToStream(String mode, int begun) throws Exception {
+manager.hinder("n1 does not stream from the primary");
+CompletableFuture<Integer> exit = CompletableFuture.supplyAsync(() -> run("switchover", "--to", "n1", mode), Thread::startVirtualThread);
     await().until(() -> manager.lastRequest().contains("from: \"n2\""));
 
     manager.hinder("");
 
     assertThat(exit.get()).isZero();
-    assertThat(err()).contains("waiting for up to 60 s: n1 does not stream");
-    assertThat(manager.acceptedRequests()).isEqualTo(1);
+    assertThat(err()).contains("waiting for up to 60 s: n1 does not stream"); assertThat(manager.acceptedRequests()).isEqualTo(begun);
   }
 }

@@ -1,5 +1,6 @@
 package dev.primacy.core.preflight;
 
+import dev.primacy.core.cluster.ClusterState;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.core.cluster.ClusterTopology.Phase;
@@ -40,6 +41,8 @@ public final class SwitchoverPreflight {
     TARGET_CAUGHT_UP,
     TARGET_REACHED,
     RULE_SETTLED,
+/** Is made only for a request, from the reports of the adapters. */
+POOLERS_CAN_PAUSE,
     /** Is made only for a request, by {@link SwitchoverPreflight#ofSlots}. */
     TARGET_HAS_SLOTS
   }
@@ -81,7 +84,21 @@ public final class SwitchoverPreflight {
                     .formatted(target, String.join(", ", lost))));
   }
 
-  private static List<String> failoverSlots(ClusterView view, NodeId node) {
+  /** Whether a failed check goes on failing until an operator changes something. A silent agent or a stopped server may be about to start. */
+public static boolean needsOperator(ClusterView view, NodeId target, Check failed) {
+ClusterState state = view.state();
+return switch (failed) {
+case TARGET_KNOWN, TARGET_MAY_BE_PRIMARY -> true;
+case NOTHING_ELSE_UNDER_WAY, PRIMARY_HEALTHY -> view.is(Verdict.DUPLICATE);
+case TARGET_STREAMS -> view.observations(target).duplicate() || state.isObserved(target)
+ || view.observations(target).report().filter(h -> view.isForeign(h.report())).isPresent()
+ || (state.hasUpstreamTag(target) && view.isCascading(target));
+case TARGET_IS_SYNC_STANDBY -> state.nodes().find(target).filter(n -> !n.settings().acknowledge()).isPresent();
+case TARGET_CAUGHT_UP, TARGET_REACHED, RULE_SETTLED, POOLERS_CAN_PAUSE, TARGET_HAS_SLOTS -> false;
+};
+}
+
+private static List<String> failoverSlots(ClusterView view, NodeId node) {
     return view.lateReport(node).map(report -> report.facts().failoverSlots()).orElse(List.of());
   }
 
@@ -112,7 +129,7 @@ public final class SwitchoverPreflight {
     addFinding(
         Check.PRIMARY_HEALTHY,
         primary.isPresent() && view.is(Verdict.HEALTHY),
-        "the primary is " + view.judgement().verdict(),
+        view.is(Verdict.DUPLICATE) ? "two agents claim to be the primary; to see their hosts: primacy status" : "the primary is " + view.judgement().verdict(),
         OperationProblem.primaryIs(view.judgement().verdict()));
     if (view.state().primary().filter(target::equals).isPresent()) {
       primary.ifPresent(running -> checkRestart(view.state().primaryEpochs().getLast(), running));

@@ -93,12 +93,12 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
                   .formatted(answer.getPrimary(), request.getPrimary()))
           .toException();
     }
-    if (request.getDryRun()) {
+    var command = found.command(request.getRequestedBy()).orElseThrow();
+if (request.getDryRun()) { clusters.check(found.view().state(), command);
       return answer.setOutcome(ADOPTION_OUTCOME_POSSIBLE).build();
     }
     long revision =
-        clusters.change(
-            found.view().state(), found.command(request.getRequestedBy()).orElseThrow());
+        clusters.change(found.view().state(), command);
     return answer.setOutcome(ADOPTION_OUTCOME_UNDER_WAY).setRevision(revision).build();
   }
 

@@ -173,9 +173,7 @@ public final class ReplicatedClusters {
    * @throws ChangedMeanwhileException if the cluster is no longer in the state {@code seen}
    */
   public long change(ClusterState seen, ReplicatedCommand command) {
-    if (seen.pauses().forbids(command)) {
-      requireNoPause(seen);
-    }
+requireAllowed(seen, command);
     Applied<Outcome> applied = commit(new Change.InCluster(seen.id(), seen.revision(), command));
     if (applied.result() != Outcome.DONE) {
       throw new ChangedMeanwhileException();
@@ -183,7 +181,20 @@ public final class ReplicatedClusters {
     return seen.generation().numberOf(applied.index());
   }
 
-  /**
+  /** The dry run of {@link #change}: refuses what that would refuse, and changes nothing. */
+public void check(ClusterState seen, ReplicatedCommand command) {
+requireAllowed(seen, command);
+if (needsHigherLevel(new Entry(new Change.InCluster(seen.id(), seen.revision(), command), 0))) {
+ping.get().forEach(ReplicatedClusters::requireUpgraded);
+}
+if (seen.apply(command, seen.revision(), seen.revision() + 1, 0).equals(seen)) { throw new ChangedMeanwhileException(); }
+}
+
+private static void requireAllowed(ClusterState seen, ReplicatedCommand command) {
+if (seen.pauses().forbids(command)) { requireNoPause(seen); }
+}
+
+/**
    * Waits a moment until {@link #view} shows a change that was made to the state {@code seen}. The
    * control thread publishes it a little after the log has applied it.
    */
@@ -203,14 +214,16 @@ public final class ReplicatedClusters {
   public Applied<Outcome> commit(Change change) {
     Entry entry = new Entry(change, WallClock.millis());
     // A manager stops at an entry that it does not know, so new kinds wait until all are upgraded.
-    if (new ClusterStateMachine().levelOf(entry) > log.state().featureLevel()) {
+    if (needsHigherLevel(entry)) {
       ping.get().forEach(ReplicatedClusters::requireUpgraded);
       append(new Entry(new Change.RaiseFeatureLevel(AllClusters.NEWEST_LEVEL), entry.atMillis()));
     }
     return append(entry);
   }
 
-  static void requireUpgraded(ManagerId manager, Optional<PingResponse> answer) {
+  private boolean needsHigherLevel(Entry entry) { return new ClusterStateMachine().levelOf(entry) > log.state().featureLevel(); }
+
+static void requireUpgraded(ManagerId manager, Optional<PingResponse> answer) {
     if (answer.filter(a -> a.getFeatureLevel() >= AllClusters.NEWEST_LEVEL).isEmpty()) {
       throw Refusal.of(
               Reason.NOT_READY,

@@ -92,11 +92,10 @@ final class ConfigurationHandler {
         .addAllDiff(diff.lines())
         .addAllNotes(PolicyChangePreflight.notes(view, next.policy()))
         .addAllWarnings(diff.warnings(state.nodes().size() - 1));
-    if (request.getDryRun()) {
-      return answer.setSummary("only checked: " + diff.summary()).build();
+    var command = new ReplicatedCommand.ChangeConfiguration(next.policy(), next.postgres());
+if (request.getDryRun()) { clusters.check(state, command); return answer.setSummary("only checked: " + diff.summary()).build();
     }
-    clusters.change(
-        state, new ReplicatedCommand.ChangeConfiguration(next.policy(), next.postgres()));
+    clusters.change(state, command);
     clusters.awaitNewerThan(state);
     return answer
         .setVersion(next.version())

@@ -51,9 +51,11 @@ record ServerRestartHandler(ReplicatedClusters clusters, AgentStreams agents) {
       throw notReady(
           "%s has become the primary, and was not restarted; repeat the command".formatted(node));
     }
-    SwitchoverPreflight.of(view, node).stream()
-        .filter(finding -> !finding.passed())
-        .forEach(finding -> answer.addObstacles(finding.found()));
+    for (SwitchoverPreflight.Finding finding : SwitchoverPreflight.of(view, node)) {
+if (finding.passed()) { continue; }
+if (SwitchoverPreflight.needsOperator(view, node, finding.check())) { throw notReady("%s was not restarted: %s".formatted(node, finding.found())); }
+answer.addObstacles(finding.found());
+}
     if (answer.getObstaclesCount() == 0) {
       answer.setOperation(
           clusters.change(

@@ -1,5 +1,7 @@
 package dev.primacy.manager.operator;
 
+import dev.primacy.core.preflight.SwitchoverPreflight.Check;
+import java.time.Duration;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.PreflightWarning;
 import dev.primacy.api.v1.PreflightWarningKind;
@@ -10,7 +12,7 @@ import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.PromotionPriority;
+
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
@@ -37,7 +39,10 @@ import java.util.stream.Stream;
  */
 final class SwitchoverHandler {
 
-  private static final PreflightWarning NOBODY_LEFT =
+  // A standby whose replay is delayed by so much does not catch up while a command waits.
+private static final Duration LASTING_DELAY = Duration.ofMinutes(1);
+
+private static final PreflightWarning NOBODY_LEFT =
       PreflightWarnings.warning(
           PreflightWarningKind.PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
           "writes would not continue, because too few other nodes run with acknowledge: true");
@@ -91,33 +96,50 @@ final class SwitchoverHandler {
       return answer(from, to, List.of(), 0).build();
     }
     trials.of(cluster, to);
-    List<SwitchoverPreflight.Finding> findings =
-        new ArrayList<>(preflight(clusters.view(request.getCluster()), to));
-    if (!request.getLoseSlots()) {
-      SwitchoverPreflight.ofSlots(view, to).ifPresent(findings::add);
-    }
-    boolean clear = findings.stream().allMatch(SwitchoverPreflight.Finding::passed);
-    if (request.getDryRun()) {
-      SwitchoverResponse.Builder plan =
-          answer(from, to, findings, 0).addAllWarnings(warnings(cluster, from, to));
-      if (clear) {
+    Switchover wanted = new Switchover(from, to, request.getRequestedBy());
+ReplicatedCommand command = new ReplicatedCommand.PrepareSwitchover(wanted);
+List<SwitchoverFinding> findings = check(clusters.view(request.getCluster()), wanted, request.getLoseSlots());
+boolean clear = findings.stream().allMatch(SwitchoverFinding::getPassed);
+if (request.getDryRun()) {
+SwitchoverResponse.Builder plan = answer(from, to, findings, 0).addAllWarnings(warnings(cluster, from, to));
+if (clear) {
+clusters.check(state, command);
         new WriteGapEstimate(view, details.apply(cluster))
             .of(ExpectedTakeover.ofSwitchover(view, to))
             .ifPresentOrElse(plan::setWriteGap, () -> plan.addWarnings(NOBODY_LEFT));
       }
-      return plan.addAllWarnings(poolerWarnings.apply(cluster)).build();
+      return plan.addAllWarnings(poolerWarnings.apply(cluster).stream().filter(w -> !preventsPause(w)).toList()).build();
     }
-    if (!clear) {
-      return answer(from, to, findings, 0).build();
-    }
-    Switchover command = new Switchover(from, to, request.getRequestedBy());
-    long operation = clusters.change(state, new ReplicatedCommand.PrepareSwitchover(command));
-    return answer(from, to, findings, operation).build();
-  }
+    return answer(from, to, findings, clear ? clusters.change(state, command) : 0).build();
+}
+
+/** Makes all checks of a request, whether it is a dry run or not. */
+private List<SwitchoverFinding> check(ClusterView view, Switchover wanted, boolean loseSlots) {
+List<SwitchoverPreflight.Finding> findings = new ArrayList<>(preflight(view, wanted.to()));
+if (view.state().operation() instanceof Operation.PreparingSwitchover) {
+// The preflight passes then, because that switchover repeats it.
+findings.removeIf(f -> f.check() == Check.NOTHING_ELSE_UNDER_WAY);
+findings.addFirst(new SwitchoverPreflight.Finding(Check.NOTHING_ELSE_UNDER_WAY, false, "another switchover is under way"));
+}
+if (!loseSlots) { SwitchoverPreflight.ofSlots(view, wanted.to()).ifPresent(findings::add); }
+poolerWarnings.apply(view.state().id()).stream().filter(w -> preventsPause(w) && !wanted.isForShutdown())
+.forEach(w -> findings.add(new SwitchoverPreflight.Finding(Check.POOLERS_CAN_PAUSE, false, w.getFound())));
+return findings.stream().map(f -> finding(f, needsOperator(view, wanted.to(), f))).toList();
+}
+
+private static boolean preventsPause(PreflightWarning warning) {
+return warning.getKind() == PreflightWarningKind.PREFLIGHT_WARNING_KIND_POOLER_CANNOT_PAUSE;
+}
+
+private boolean needsOperator(ClusterView view, NodeId to, SwitchoverPreflight.Finding finding) {
+long delay = details.apply(view.state().id()).getOrDefault(to, ServerDetails.getDefaultInstance()).getReplayPace().getDelayMillis();
+return !finding.passed() && (SwitchoverPreflight.needsOperator(view, to, finding.check())
+ || (finding.check() == Check.TARGET_CAUGHT_UP && delay >= LASTING_DELAY.toMillis()));
+}
 
   /**
    * Returns the first standby by name that passes all checks, if possible one with all logical
-   * slots. If none does, returns the first one that may be promoted, to show why.
+   * slots. If none does, returns the first one that may become ready, to show why.
    */
   private NodeId best(ClusterView view, NodeId from) {
     List<NodeId> standbys =
@@ -152,10 +174,8 @@ final class SwitchoverHandler {
     return Stream.concat(SwitchoverPreflight.of(view, to).stream(), refusal).toList();
   }
 
-  private static boolean isExcluded(ClusterView view, NodeId id) {
-    return view.state().nodes().find(id).orElseThrow().settings().promotion()
-            == PromotionPriority.MUST_NOT
-        || view.state().pauses().names(id);
+  private boolean isExcluded(ClusterView view, NodeId id) {
+return preflight(view, id).stream().anyMatch(f -> needsOperator(view, id, f));
   }
 
   /** Returns the node to which a switchover in progress moves the primary. */
@@ -175,18 +195,18 @@ final class SwitchoverHandler {
   }
 
   private static SwitchoverResponse.Builder answer(
-      NodeId from, NodeId to, List<SwitchoverPreflight.Finding> findings, long operation) {
+      NodeId from, NodeId to, List<SwitchoverFinding> findings, long operation) {
     return SwitchoverResponse.newBuilder()
         .setOperation(operation)
         .setFrom(from.name())
         .setTo(to.name())
-        .addAllFindings(findings.stream().map(SwitchoverHandler::finding).toList());
+        .addAllFindings(findings);
   }
 
-  private static SwitchoverFinding finding(SwitchoverPreflight.Finding finding) {
+  private static SwitchoverFinding finding(SwitchoverPreflight.Finding finding, boolean needsOperator) {
     return SwitchoverFinding.newBuilder()
         .setCheck(ApiEnums.SWITCHOVER_CHECK.write(finding.check()))
-        .setPassed(finding.passed())
+        .setPassed(finding.passed()).setNeedsOperator(needsOperator)
         .setFound(finding.found())
         .build();
   }

@@ -1,5 +1,8 @@
 package dev.primacy.manager.operator;
 
+import dev.primacy.api.v1.SwitchoverFinding;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.operation.Switchover;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -33,7 +36,8 @@ final class SwitchoverHandlerTest {
   private List<Optional<ServerActivity>> found =
       List.of(Optional.of(BACKUP), Optional.of(ServerActivity.getDefaultInstance()));
 
-  private Answer connection = Answer.ANSWERED;
+  private List<PreflightWarning> poolers = List.of();
+private Answer connection = Answer.ANSWERED;
   private Map<NodeId, ServerDetails> details = Map.of();
 
   private final SwitchoverHandler desk =
@@ -46,7 +50,7 @@ final class SwitchoverHandlerTest {
           _ -> details,
           (_, standby, node, _) ->
               cluster.given(v -> v.asked(node.name(), standby.name(), connection)),
-          _ -> List.of());
+          _ -> poolers);
 
   private SwitchoverResponse request(boolean dryRun) {
     return desk.handle(
@@ -119,4 +123,33 @@ final class SwitchoverHandlerTest {
             PreflightWarningKind.PREFLIGHT_WARNING_KIND_NOT_INSPECTED,
             PreflightWarningKind.PREFLIGHT_WARNING_KIND_NOT_INSPECTED);
   }
+
+@Test
+void aPoolerThatCannotPauseIsAnObstacleButNotForAShutdown() {
+poolers = List.of(PreflightWarnings.warning(PreflightWarningKind.PREFLIGHT_WARNING_KIND_POOLER_CANNOT_PAUSE, "no login"));
+assertThat(obstacle().getFound()).isEqualTo("no login");
+var shutdown = SwitchoverRequest.newBuilder().setCluster("orders").setRequestedBy(Switchover.BY_SHUTDOWN + "a");
+assertThat(desk.handle(shutdown.build()).getOperation()).isPositive();
+}
+
+@Test
+void aSwitchoverToAnotherNodeIsAnObstacle() {
+cluster.apply(new ReplicatedCommand.PrepareSwitchover(new Switchover(new NodeId("a"), new NodeId("c"), "bob")));
+assertThat(obstacle().getCheck()).isEqualTo(SwitchoverCheck.SWITCHOVER_CHECK_NOTHING_ELSE_UNDER_WAY);
+}
+
+@Test
+void onlyAnOperatorEndsADuplicate() {
+cluster.silent("b", 5000);
+assertThat(obstacle().getNeedsOperator()).isFalse();
+cluster.duplicate("b");
+assertThat(obstacle().getNeedsOperator()).isTrue();
+}
+
+/** Returns the first obstacle, which a dry run and a request must both find. */
+private SwitchoverFinding obstacle() {
+List<SwitchoverFinding> findings = request(true).getFindingsList();
+assertThat(request(false).getFindingsList()).isEqualTo(findings);
+return findings.stream().filter(f -> !f.getPassed()).findFirst().orElseThrow();
+}
 }
