@@ -77,7 +77,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   private volatile boolean losesNothing;
   private volatile boolean isUnseen;
   private volatile boolean needsOperator;
-private volatile String obstacle = "";
+  private volatile String obstacle = "";
   private volatile List<PreflightWarning> warnings = List.of();
   private volatile Outcome outcome = Outcome.OUTCOME_CONFIRMED;
   private final FakeRecovery recovery = new FakeRecovery(this::reportStatus);
@@ -129,9 +129,12 @@ private volatile String obstacle = "";
   }
 
   /** From now on something stands in the way of every switchover. */
-  public void hinderForGood(String found) { needsOperator = true; hinder(found); }
+  public void hinderForGood(String found) {
+    needsOperator = true;
+    hinder(found);
+  }
 
-public void hinder(String found) {
+  public void hinder(String found) {
     obstacle = found;
   }
 
@@ -223,7 +226,8 @@ public void hinder(String found) {
             .setOperation(accepts ? SWITCHOVER : 0)
             .addFindings(
                 SwitchoverFinding.newBuilder()
-                    .setCheck(SwitchoverCheck.SWITCHOVER_CHECK_TARGET_STREAMS).setNeedsOperator(needsOperator)
+                    .setCheck(SwitchoverCheck.SWITCHOVER_CHECK_TARGET_STREAMS)
+                    .setNeedsOperator(needsOperator)
                     .setPassed(obstacle.isEmpty())
                     .setFound(obstacle.isEmpty() ? "n1 streams from the primary" : obstacle))
             .addAllWarnings(warnings)

@@ -52,7 +52,8 @@ public final class SwitchoverCommand extends FormattedCommand {
 
   @Option(
       names = "--dry-run",
-      description = "Only show what prevents the switchover, and what it would cost. It waits like the real command.")
+      description =
+          "Only show what prevents the switchover, and what it would cost. It waits like the real command.")
   private boolean dryRun;
 
   @Option(
@@ -93,23 +94,36 @@ public final class SwitchoverCommand extends FormattedCommand {
     }
     boolean clear = plan.getFindingsList().stream().allMatch(SwitchoverFinding::getPassed);
     if (!clear && !SwitchoverRequests.isWorthWaiting(plan)) {
-print(plan, () -> findings(plan));
-throw refusal(plan);
-}
-if (!dryRun) { confirm(plan); }
-Duration limit = Duration.ofSeconds(Math.min(wait, SECONDS_FOR_OBSTACLES));
-SwitchoverRequests.obstacles(plan).forEach(f -> context.say("waiting for up to %d s: %s".formatted(limit.toSeconds(), f.getFound())));
-SwitchoverRequests requests = new SwitchoverRequests(managers, name, plan.getFrom(), to, loseSlots);
-if (dryRun) { reportDryRun(clear ? plan : requests.dryRun(limit)); } else { report(managers, name, requests.send(limit)); }
-}
+      print(plan, () -> findings(plan));
+      throw refusal(plan);
+    }
+    if (!dryRun) {
+      confirm(plan);
+    }
+    Duration limit = Duration.ofSeconds(Math.min(wait, SECONDS_FOR_OBSTACLES));
+    SwitchoverRequests.obstacles(plan)
+        .forEach(f ->
+            context.say("waiting for up to %d s: %s".formatted(limit.toSeconds(), f.getFound())));
+    SwitchoverRequests requests =
+        new SwitchoverRequests(managers, name, plan.getFrom(), to, loseSlots);
+    if (dryRun) {
+      reportDryRun(clear ? plan : requests.dryRun(limit));
+    } else {
+      report(managers, name, requests.send(limit));
+    }
+  }
 
-private void reportDryRun(SwitchoverResponse plan) {
-print(plan, () -> findings(plan));
-if (!SwitchoverRequests.obstacles(plan).isEmpty() || plan.getFrom().equals(plan.getTo())) { throw refusal(plan); }
-context.say("a switchover would move the primary from %s to %s; nothing was changed".formatted(plan.getFrom(), plan.getTo()));
-}
+  private void reportDryRun(SwitchoverResponse plan) {
+    print(plan, () -> findings(plan));
+    if (!SwitchoverRequests.obstacles(plan).isEmpty() || plan.getFrom().equals(plan.getTo())) {
+      throw refusal(plan);
+    }
+    context.say(
+        "a switchover would move the primary from %s to %s; nothing was changed"
+            .formatted(plan.getFrom(), plan.getTo()));
+  }
 
-private void confirm(SwitchoverResponse plan) {
+  private void confirm(SwitchoverResponse plan) {
     plan.getWarningsList().forEach(w -> context.say("warning: " + w.getFound()));
     ConfirmationPrompt.ask(
         context,
@@ -127,7 +141,9 @@ private void confirm(SwitchoverResponse plan) {
     SwitchoverRequests requests = new SwitchoverRequests(managers, name, "", to, loseSlots);
     boolean isEarly = !isSteady(managers, name);
     SwitchoverResponse first = requests.dryRun();
-    if (!isEarly || first.getOperation() != 0 || first.getFindingsList().stream().anyMatch(SwitchoverFinding::getNeedsOperator)) {
+    if (!isEarly
+        || first.getOperation() != 0
+        || first.getFindingsList().stream().anyMatch(SwitchoverFinding::getNeedsOperator)) {
       return first;
     }
     int seconds = Math.min(wait, SECONDS_FOR_OBSTACLES);

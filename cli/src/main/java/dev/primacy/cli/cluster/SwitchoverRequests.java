@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-
 /**
  * Requests a switchover, and waits while its obstacles may end by themselves. Soon after another
  * switchover, or on slow hosts, a standby often needs some seconds to stream and to catch up.
@@ -20,7 +19,6 @@ import java.util.Optional;
 final class SwitchoverRequests {
 
   private static final Duration PAUSE = Duration.ofMillis(250);
-  
 
   private final ManagerClient managers;
   private final SwitchoverRequest request;
@@ -55,7 +53,10 @@ final class SwitchoverRequests {
   static boolean isWorthWaiting(SwitchoverResponse answer) {
     List<SwitchoverFinding> obstacles = obstacles(answer);
     return !obstacles.isEmpty()
-        && obstacles.stream().noneMatch(f -> f.getNeedsOperator() || f.getCheck() == SwitchoverCheck.SWITCHOVER_CHECK_NOTHING_ELSE_UNDER_WAY);
+        && obstacles.stream()
+            .noneMatch(f ->
+                f.getNeedsOperator()
+                    || f.getCheck() == SwitchoverCheck.SWITCHOVER_CHECK_NOTHING_ELSE_UNDER_WAY);
   }
 
   SwitchoverResponse dryRun() {
@@ -63,11 +64,13 @@ final class SwitchoverRequests {
   }
 
   /** Like {@link #send}, but begins nothing. */
-SwitchoverResponse dryRun(Duration limit) {
-return new Poller(limit, PAUSE).until(() -> Optional.of(dryRun()).filter(a -> !isWorthWaiting(a))).orElseGet(this::dryRun);
-}
+  SwitchoverResponse dryRun(Duration limit) {
+    return new Poller(limit, PAUSE)
+        .until(() -> Optional.of(dryRun()).filter(a -> !isWorthWaiting(a)))
+        .orElseGet(this::dryRun);
+  }
 
-/** Returns the last answer. Its operation is 0 if no switchover was begun within the limit. */
+  /** Returns the last answer. Its operation is 0 if no switchover was begun within the limit. */
   SwitchoverResponse send(Duration limit) {
     var _ = new Poller(limit, PAUSE).until(() -> sendOnce().filter(a -> !isWorthWaiting(a)));
     if (last.getOperation() == 0 && unanswered.isPresent()) {

@@ -1,8 +1,5 @@
 package dev.primacy.cli.cluster;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,6 +8,9 @@ import dev.primacy.api.v1.Outcome;
 import dev.primacy.cli.command.CommandFixture;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class SwitchoverCommandTest extends CommandFixture {
 
@@ -99,24 +99,27 @@ final class SwitchoverCommandTest extends CommandFixture {
   }
 
   @ParameterizedTest
-@ValueSource(strings = {"--yes", "--dry-run"})
-void doesNotWaitForWhatOnlyAnOperatorCanEnd(String mode) {
-manager.hinderForGood("n1 streams from another standby");
-assertThat(run("switchover", mode, "--wait", "1")).isEqualTo(1);
-assertThat(out()).isEqualTo("NO  n1 streams from another standby\n");
-assertThat(err()).doesNotContain("waiting");
-}
+  @ValueSource(strings = {"--yes", "--dry-run"})
+  void doesNotWaitForWhatOnlyAnOperatorCanEnd(String mode) {
+    manager.hinderForGood("n1 streams from another standby");
+    assertThat(run("switchover", mode, "--wait", "1")).isEqualTo(1);
+    assertThat(out()).isEqualTo("NO  n1 streams from another standby\n");
+    assertThat(err()).doesNotContain("waiting");
+  }
 
-@ParameterizedTest
-@CsvSource({"--yes, 1", "--dry-run, 0"})
-void waitsForATargetThatIsAboutToStream(String mode, int begun) throws Exception {
-manager.hinder("n1 does not stream from the primary");
-CompletableFuture<Integer> exit = CompletableFuture.supplyAsync(() -> run("switchover", "--to", "n1", mode), Thread::startVirtualThread);
+  @ParameterizedTest
+  @CsvSource({"--yes, 1", "--dry-run, 0"})
+  void waitsForATargetThatIsAboutToStream(String mode, int begun) throws Exception {
+    manager.hinder("n1 does not stream from the primary");
+    CompletableFuture<Integer> exit =
+        CompletableFuture.supplyAsync(
+            () -> run("switchover", "--to", "n1", mode), Thread::startVirtualThread);
     await().until(() -> manager.lastRequest().contains("from: \"n2\""));
 
     manager.hinder("");
 
     assertThat(exit.get()).isZero();
-    assertThat(err()).contains("waiting for up to 60 s: n1 does not stream"); assertThat(manager.acceptedRequests()).isEqualTo(begun);
+    assertThat(err()).contains("waiting for up to 60 s: n1 does not stream");
+    assertThat(manager.acceptedRequests()).isEqualTo(begun);
   }
 }

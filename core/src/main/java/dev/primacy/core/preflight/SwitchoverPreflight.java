@@ -1,8 +1,8 @@
 package dev.primacy.core.preflight;
 
-import dev.primacy.core.cluster.ClusterState;
 import static java.util.stream.Collectors.joining;
 
+import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ClusterTopology.Phase;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ZonePromise;
@@ -41,8 +41,8 @@ public final class SwitchoverPreflight {
     TARGET_CAUGHT_UP,
     TARGET_REACHED,
     RULE_SETTLED,
-/** Is made only for a request, from the reports of the adapters. */
-POOLERS_CAN_PAUSE,
+    /** Is made only for a request, from the reports of the adapters. */
+    POOLERS_CAN_PAUSE,
     /** Is made only for a request, by {@link SwitchoverPreflight#ofSlots}. */
     TARGET_HAS_SLOTS
   }
@@ -84,21 +84,31 @@ POOLERS_CAN_PAUSE,
                     .formatted(target, String.join(", ", lost))));
   }
 
-  /** Whether a failed check goes on failing until an operator changes something. A silent agent or a stopped server may be about to start. */
-public static boolean needsOperator(ClusterView view, NodeId target, Check failed) {
-ClusterState state = view.state();
-return switch (failed) {
-case TARGET_KNOWN, TARGET_MAY_BE_PRIMARY -> true;
-case NOTHING_ELSE_UNDER_WAY, PRIMARY_HEALTHY -> view.is(Verdict.DUPLICATE);
-case TARGET_STREAMS -> view.observations(target).duplicate() || state.isObserved(target)
- || view.observations(target).report().filter(h -> view.isForeign(h.report())).isPresent()
- || (state.hasUpstreamTag(target) && view.isCascading(target));
-case TARGET_IS_SYNC_STANDBY -> state.nodes().find(target).filter(n -> !n.settings().acknowledge()).isPresent();
-case TARGET_CAUGHT_UP, TARGET_REACHED, RULE_SETTLED, POOLERS_CAN_PAUSE, TARGET_HAS_SLOTS -> false;
-};
-}
+  /**
+   * Whether a failed check goes on failing until an operator changes something. A silent agent or a
+   * stopped server may be about to start.
+   */
+  public static boolean needsOperator(ClusterView view, NodeId target, Check failed) {
+    ClusterState state = view.state();
+    return switch (failed) {
+      case TARGET_KNOWN, TARGET_MAY_BE_PRIMARY -> true;
+      case NOTHING_ELSE_UNDER_WAY, PRIMARY_HEALTHY -> view.is(Verdict.DUPLICATE);
+      case TARGET_STREAMS ->
+          view.observations(target).duplicate()
+              || state.isObserved(target)
+              || view.observations(target)
+                  .report()
+                  .filter(h -> view.isForeign(h.report()))
+                  .isPresent()
+              || (state.hasUpstreamTag(target) && view.isCascading(target));
+      case TARGET_IS_SYNC_STANDBY ->
+          state.nodes().find(target).filter(n -> !n.settings().acknowledge()).isPresent();
+      case TARGET_CAUGHT_UP, TARGET_REACHED, RULE_SETTLED, POOLERS_CAN_PAUSE, TARGET_HAS_SLOTS ->
+          false;
+    };
+  }
 
-private static List<String> failoverSlots(ClusterView view, NodeId node) {
+  private static List<String> failoverSlots(ClusterView view, NodeId node) {
     return view.lateReport(node).map(report -> report.facts().failoverSlots()).orElse(List.of());
   }
 
@@ -129,7 +139,9 @@ private static List<String> failoverSlots(ClusterView view, NodeId node) {
     addFinding(
         Check.PRIMARY_HEALTHY,
         primary.isPresent() && view.is(Verdict.HEALTHY),
-        view.is(Verdict.DUPLICATE) ? "two agents claim to be the primary; to see their hosts: primacy status" : "the primary is " + view.judgement().verdict(),
+        view.is(Verdict.DUPLICATE)
+            ? "two agents claim to be the primary; to see their hosts: primacy status"
+            : "the primary is " + view.judgement().verdict(),
         OperationProblem.primaryIs(view.judgement().verdict()));
     if (view.state().primary().filter(target::equals).isPresent()) {
       primary.ifPresent(running -> checkRestart(view.state().primaryEpochs().getLast(), running));

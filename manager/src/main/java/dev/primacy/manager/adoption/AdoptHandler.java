@@ -94,11 +94,11 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
           .toException();
     }
     var command = found.command(request.getRequestedBy()).orElseThrow();
-if (request.getDryRun()) { clusters.check(found.view().state(), command);
+    if (request.getDryRun()) {
+      clusters.check(found.view().state(), command);
       return answer.setOutcome(ADOPTION_OUTCOME_POSSIBLE).build();
     }
-    long revision =
-        clusters.change(found.view().state(), command);
+    long revision = clusters.change(found.view().state(), command);
     return answer.setOutcome(ADOPTION_OUTCOME_UNDER_WAY).setRevision(revision).build();
   }
 

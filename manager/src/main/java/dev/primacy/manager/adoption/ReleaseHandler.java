@@ -31,7 +31,9 @@ public record ReleaseHandler(ReplicatedClusters clusters) {
     }
     ReplicatedCommand command =
         found.command(request.getForce()).orElseThrow(() -> refusal(found).toException());
-    if (request.getDryRun()) { clusters.check(state, command); } else {
+    if (request.getDryRun()) {
+      clusters.check(state, command);
+    } else {
       answer.setRevision(clusters.change(state, command));
     }
     return answer.setChanged(true).addAllNotes(problems(found)).build();

@@ -45,7 +45,7 @@ final class AgentRejection {
 
   static String replaced(AgentReport report, String host, ClusterState state) {
     return ("%s at %s was replaced: a newer host has joined under this name, at %s. The cluster ignores the old host, %s."
-            + " On the old host: systemctl disable --now primacy-agent. To use it again, see \"Replace a host\" in the guide on hosts")
+            + " On the old host: systemctl disable --now primacy-agent. To use it again, see /usr/share/primacy/docs/guides/hosts.md")
         .formatted(
             report.node(),
             host,

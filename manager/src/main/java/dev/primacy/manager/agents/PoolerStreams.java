@@ -80,11 +80,15 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
   public List<PreflightWarning> warnings(ClusterId cluster) {
     List<PreflightWarning> warnings = new ArrayList<>();
     for (Adapter adapter : live(cluster)) {
-      boolean cannotPause = !adapter.report.getProblem().isEmpty() && adapter.report.getPausedFor() == 0;
-for (String text : adapter.report.getWarningsList()) {
+      boolean cannotPause =
+          !adapter.report.getProblem().isEmpty() && adapter.report.getPausedFor() == 0;
+      for (String text : adapter.report.getWarningsList()) {
         warnings.add(
             PreflightWarning.newBuilder()
-                .setKind(cannotPause ? PreflightWarningKind.PREFLIGHT_WARNING_KIND_POOLER_CANNOT_PAUSE : PreflightWarningKind.PREFLIGHT_WARNING_KIND_POOLER)
+                .setKind(
+                    cannotPause
+                        ? PreflightWarningKind.PREFLIGHT_WARNING_KIND_POOLER_CANNOT_PAUSE
+                        : PreflightWarningKind.PREFLIGHT_WARNING_KIND_POOLER)
                 .setFound(adapter.report.getName() + ": " + text)
                 .build());
       }

@@ -173,7 +173,7 @@ public final class ReplicatedClusters {
    * @throws ChangedMeanwhileException if the cluster is no longer in the state {@code seen}
    */
   public long change(ClusterState seen, ReplicatedCommand command) {
-requireAllowed(seen, command);
+    requireAllowed(seen, command);
     Applied<Outcome> applied = commit(new Change.InCluster(seen.id(), seen.revision(), command));
     if (applied.result() != Outcome.DONE) {
       throw new ChangedMeanwhileException();
@@ -182,19 +182,23 @@ requireAllowed(seen, command);
   }
 
   /** The dry run of {@link #change}: refuses what that would refuse, and changes nothing. */
-public void check(ClusterState seen, ReplicatedCommand command) {
-requireAllowed(seen, command);
-if (needsHigherLevel(new Entry(new Change.InCluster(seen.id(), seen.revision(), command), 0))) {
-ping.get().forEach(ReplicatedClusters::requireUpgraded);
-}
-if (seen.apply(command, seen.revision(), seen.revision() + 1, 0).equals(seen)) { throw new ChangedMeanwhileException(); }
-}
+  public void check(ClusterState seen, ReplicatedCommand command) {
+    requireAllowed(seen, command);
+    if (needsHigherLevel(new Entry(new Change.InCluster(seen.id(), seen.revision(), command), 0))) {
+      ping.get().forEach(ReplicatedClusters::requireUpgraded);
+    }
+    if (seen.apply(command, seen.revision(), seen.revision() + 1, 0).equals(seen)) {
+      throw new ChangedMeanwhileException();
+    }
+  }
 
-private static void requireAllowed(ClusterState seen, ReplicatedCommand command) {
-if (seen.pauses().forbids(command)) { requireNoPause(seen); }
-}
+  private static void requireAllowed(ClusterState seen, ReplicatedCommand command) {
+    if (seen.pauses().forbids(command)) {
+      requireNoPause(seen);
+    }
+  }
 
-/**
+  /**
    * Waits a moment until {@link #view} shows a change that was made to the state {@code seen}. The
    * control thread publishes it a little after the log has applied it.
    */
@@ -221,9 +225,11 @@ if (seen.pauses().forbids(command)) { requireNoPause(seen); }
     return append(entry);
   }
 
-  private boolean needsHigherLevel(Entry entry) { return new ClusterStateMachine().levelOf(entry) > log.state().featureLevel(); }
+  private boolean needsHigherLevel(Entry entry) {
+    return new ClusterStateMachine().levelOf(entry) > log.state().featureLevel();
+  }
 
-static void requireUpgraded(ManagerId manager, Optional<PingResponse> answer) {
+  static void requireUpgraded(ManagerId manager, Optional<PingResponse> answer) {
     if (answer.filter(a -> a.getFeatureLevel() >= AllClusters.NEWEST_LEVEL).isEmpty()) {
       throw Refusal.of(
               Reason.NOT_READY,

@@ -93,7 +93,9 @@ final class ConfigurationHandler {
         .addAllNotes(PolicyChangePreflight.notes(view, next.policy()))
         .addAllWarnings(diff.warnings(state.nodes().size() - 1));
     var command = new ReplicatedCommand.ChangeConfiguration(next.policy(), next.postgres());
-if (request.getDryRun()) { clusters.check(state, command); return answer.setSummary("only checked: " + diff.summary()).build();
+    if (request.getDryRun()) {
+      clusters.check(state, command);
+      return answer.setSummary("only checked: " + diff.summary()).build();
     }
     clusters.change(state, command);
     clusters.awaitNewerThan(state);

@@ -39,15 +39,18 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
     }
     ForcedFailoverPreflight plan = ForcedFailoverPreflight.of(view, to);
     Optional<Long> underWay = underWay(state, to, request);
-    if ( underWay.isPresent() || !isEnough(plan, request)) {
+    if (underWay.isPresent() || !isEnough(plan, request)) {
       return answer(plan, view, underWay.orElse(0L));
     }
     EpochCause cause =
         new EpochCause(plan.from(), view.judgement().verdict(), view.judgement().evidence());
     ReplicatedCommand command =
         new ReplicatedCommand.BeginForcedFailover(toCommand(view, plan, request), cause);
-    if (request.getDryRun()) { clusters.check(state, command); return answer(plan, view, 0); }
-return answer(plan, view, clusters.change(state, command));
+    if (request.getDryRun()) {
+      clusters.check(state, command);
+      return answer(plan, view, 0);
+    }
+    return answer(plan, view, clusters.change(state, command));
   }
 
   /** Whether the operator has attested and accepted everything that the managers cannot prove. */

@@ -52,10 +52,14 @@ record ServerRestartHandler(ReplicatedClusters clusters, AgentStreams agents) {
           "%s has become the primary, and was not restarted; repeat the command".formatted(node));
     }
     for (SwitchoverPreflight.Finding finding : SwitchoverPreflight.of(view, node)) {
-if (finding.passed()) { continue; }
-if (SwitchoverPreflight.needsOperator(view, node, finding.check())) { throw notReady("%s was not restarted: %s".formatted(node, finding.found())); }
-answer.addObstacles(finding.found());
-}
+      if (finding.passed()) {
+        continue;
+      }
+      if (SwitchoverPreflight.needsOperator(view, node, finding.check())) {
+        throw notReady("%s was not restarted: %s".formatted(node, finding.found()));
+      }
+      answer.addObstacles(finding.found());
+    }
     if (answer.getObstaclesCount() == 0) {
       answer.setOperation(
           clusters.change(

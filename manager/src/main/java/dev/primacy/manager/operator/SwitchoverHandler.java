@@ -1,7 +1,5 @@
 package dev.primacy.manager.operator;
 
-import dev.primacy.core.preflight.SwitchoverPreflight.Check;
-import java.time.Duration;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.PreflightWarning;
 import dev.primacy.api.v1.PreflightWarningKind;
@@ -12,7 +10,6 @@ import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.core.cluster.ClusterState;
-
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
@@ -20,11 +17,13 @@ import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.ExpectedTakeover;
 import dev.primacy.core.preflight.SwitchoverPreflight;
+import dev.primacy.core.preflight.SwitchoverPreflight.Check;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.manager.operator.PreflightWarnings.Inspected;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.WriteGapEstimate;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -40,9 +39,9 @@ import java.util.stream.Stream;
 final class SwitchoverHandler {
 
   // A standby whose replay is delayed by so much does not catch up while a command waits.
-private static final Duration LASTING_DELAY = Duration.ofMinutes(1);
+  private static final Duration LASTING_DELAY = Duration.ofMinutes(1);
 
-private static final PreflightWarning NOBODY_LEFT =
+  private static final PreflightWarning NOBODY_LEFT =
       PreflightWarnings.warning(
           PreflightWarningKind.PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
           "writes would not continue, because too few other nodes run with acknowledge: true");
@@ -97,45 +96,62 @@ private static final PreflightWarning NOBODY_LEFT =
     }
     trials.of(cluster, to);
     Switchover wanted = new Switchover(from, to, request.getRequestedBy());
-ReplicatedCommand command = new ReplicatedCommand.PrepareSwitchover(wanted);
-List<SwitchoverFinding> findings = check(clusters.view(request.getCluster()), wanted, request.getLoseSlots());
-boolean clear = findings.stream().allMatch(SwitchoverFinding::getPassed);
-if (request.getDryRun()) {
-SwitchoverResponse.Builder plan = answer(from, to, findings, 0).addAllWarnings(warnings(cluster, from, to));
-if (clear) {
-clusters.check(state, command);
+    ReplicatedCommand command = new ReplicatedCommand.PrepareSwitchover(wanted);
+    List<SwitchoverFinding> findings =
+        check(clusters.view(request.getCluster()), wanted, request.getLoseSlots());
+    boolean clear = findings.stream().allMatch(SwitchoverFinding::getPassed);
+    if (request.getDryRun()) {
+      SwitchoverResponse.Builder plan =
+          answer(from, to, findings, 0).addAllWarnings(warnings(cluster, from, to));
+      if (clear) {
+        clusters.check(state, command);
         new WriteGapEstimate(view, details.apply(cluster))
             .of(ExpectedTakeover.ofSwitchover(view, to))
             .ifPresentOrElse(plan::setWriteGap, () -> plan.addWarnings(NOBODY_LEFT));
       }
-      return plan.addAllWarnings(poolerWarnings.apply(cluster).stream().filter(w -> !preventsPause(w)).toList()).build();
+      return plan.addAllWarnings(
+              poolerWarnings.apply(cluster).stream().filter(w -> !preventsPause(w)).toList())
+          .build();
     }
     return answer(from, to, findings, clear ? clusters.change(state, command) : 0).build();
-}
+  }
 
-/** Makes all checks of a request, whether it is a dry run or not. */
-private List<SwitchoverFinding> check(ClusterView view, Switchover wanted, boolean loseSlots) {
-List<SwitchoverPreflight.Finding> findings = new ArrayList<>(preflight(view, wanted.to()));
-if (view.state().operation() instanceof Operation.PreparingSwitchover) {
-// The preflight passes then, because that switchover repeats it.
-findings.removeIf(f -> f.check() == Check.NOTHING_ELSE_UNDER_WAY);
-findings.addFirst(new SwitchoverPreflight.Finding(Check.NOTHING_ELSE_UNDER_WAY, false, "another switchover is under way"));
-}
-if (!loseSlots) { SwitchoverPreflight.ofSlots(view, wanted.to()).ifPresent(findings::add); }
-poolerWarnings.apply(view.state().id()).stream().filter(w -> preventsPause(w) && !wanted.isForShutdown())
-.forEach(w -> findings.add(new SwitchoverPreflight.Finding(Check.POOLERS_CAN_PAUSE, false, w.getFound())));
-return findings.stream().map(f -> finding(f, needsOperator(view, wanted.to(), f))).toList();
-}
+  /** Makes all checks of a request, whether it is a dry run or not. */
+  private List<SwitchoverFinding> check(ClusterView view, Switchover wanted, boolean loseSlots) {
+    List<SwitchoverPreflight.Finding> findings = new ArrayList<>(preflight(view, wanted.to()));
+    if (view.state().operation() instanceof Operation.PreparingSwitchover) {
+      // The preflight passes then, because that switchover repeats it.
+      findings.removeIf(f -> f.check() == Check.NOTHING_ELSE_UNDER_WAY);
+      findings.addFirst(
+          new SwitchoverPreflight.Finding(
+              Check.NOTHING_ELSE_UNDER_WAY, false, "another switchover is under way"));
+    }
+    if (!loseSlots) {
+      SwitchoverPreflight.ofSlots(view, wanted.to()).ifPresent(findings::add);
+    }
+    poolerWarnings.apply(view.state().id()).stream()
+        .filter(w -> preventsPause(w) && !wanted.isForShutdown())
+        .forEach(w ->
+            findings.add(
+                new SwitchoverPreflight.Finding(Check.POOLERS_CAN_PAUSE, false, w.getFound())));
+    return findings.stream().map(f -> finding(f, needsOperator(view, wanted.to(), f))).toList();
+  }
 
-private static boolean preventsPause(PreflightWarning warning) {
-return warning.getKind() == PreflightWarningKind.PREFLIGHT_WARNING_KIND_POOLER_CANNOT_PAUSE;
-}
+  private static boolean preventsPause(PreflightWarning warning) {
+    return warning.getKind() == PreflightWarningKind.PREFLIGHT_WARNING_KIND_POOLER_CANNOT_PAUSE;
+  }
 
-private boolean needsOperator(ClusterView view, NodeId to, SwitchoverPreflight.Finding finding) {
-long delay = details.apply(view.state().id()).getOrDefault(to, ServerDetails.getDefaultInstance()).getReplayPace().getDelayMillis();
-return !finding.passed() && (SwitchoverPreflight.needsOperator(view, to, finding.check())
- || (finding.check() == Check.TARGET_CAUGHT_UP && delay >= LASTING_DELAY.toMillis()));
-}
+  private boolean needsOperator(ClusterView view, NodeId to, SwitchoverPreflight.Finding finding) {
+    long delay =
+        details
+            .apply(view.state().id())
+            .getOrDefault(to, ServerDetails.getDefaultInstance())
+            .getReplayPace()
+            .getDelayMillis();
+    return !finding.passed()
+        && (SwitchoverPreflight.needsOperator(view, to, finding.check())
+            || (finding.check() == Check.TARGET_CAUGHT_UP && delay >= LASTING_DELAY.toMillis()));
+  }
 
   /**
    * Returns the first standby by name that passes all checks, if possible one with all logical
@@ -175,7 +191,7 @@ return !finding.passed() && (SwitchoverPreflight.needsOperator(view, to, finding
   }
 
   private boolean isExcluded(ClusterView view, NodeId id) {
-return preflight(view, id).stream().anyMatch(f -> needsOperator(view, id, f));
+    return preflight(view, id).stream().anyMatch(f -> needsOperator(view, id, f));
   }
 
   /** Returns the node to which a switchover in progress moves the primary. */
@@ -203,10 +219,12 @@ return preflight(view, id).stream().anyMatch(f -> needsOperator(view, id, f));
         .addAllFindings(findings);
   }
 
-  private static SwitchoverFinding finding(SwitchoverPreflight.Finding finding, boolean needsOperator) {
+  private static SwitchoverFinding finding(
+      SwitchoverPreflight.Finding finding, boolean needsOperator) {
     return SwitchoverFinding.newBuilder()
         .setCheck(ApiEnums.SWITCHOVER_CHECK.write(finding.check()))
-        .setPassed(finding.passed()).setNeedsOperator(needsOperator)
+        .setPassed(finding.passed())
+        .setNeedsOperator(needsOperator)
         .setFound(finding.found())
         .build();
   }

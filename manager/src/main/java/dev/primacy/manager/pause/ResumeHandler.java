@@ -64,7 +64,9 @@ public record ResumeHandler(ReplicatedClusters clusters) {
       throw new ReplicatedClusters.ChangedMeanwhileException();
     }
     Optional<ReplicatedCommand> command = found.command();
-    if (request.getDryRun()) { command.ifPresent(resume -> clusters.check(checked, resume)); } else if (command.isPresent()) {
+    if (request.getDryRun()) {
+      command.ifPresent(resume -> clusters.check(checked, resume));
+    } else if (command.isPresent()) {
       clusters.change(checked, command.get());
       answer.setResumed(true);
     }

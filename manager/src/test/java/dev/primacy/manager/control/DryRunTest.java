@@ -7,14 +7,16 @@ import dev.primacy.core.given.ClusterBuilder;
 import org.junit.jupiter.api.Test;
 
 final class DryRunTest {
-@Test
-void refusesWhatTheLogWouldRefuse() {
-ClusterBuilder cluster = ClusterBuilder.aCluster().withPrimary("a");
-ReplicatedClusters clusters = FakeLog.applyingTo(cluster);
-ReplicatedCommand unfit = new ReplicatedCommand.ResumeFailovers();
+  @Test
+  void refusesWhatTheLogWouldRefuse() {
+    ClusterBuilder cluster = ClusterBuilder.aCluster().withPrimary("a");
+    ReplicatedClusters clusters = FakeLog.applyingTo(cluster);
+    ReplicatedCommand unfit = new ReplicatedCommand.ResumeFailovers();
 
-assertThatThrownBy(() -> clusters.check(cluster.state(), unfit)).isInstanceOf(ReplicatedClusters.ChangedMeanwhileException.class);
-cluster.paused();
-assertThatThrownBy(() -> clusters.check(cluster.state(), unfit)).hasMessageContaining("is paused");
-}
+    assertThatThrownBy(() -> clusters.check(cluster.state(), unfit))
+        .isInstanceOf(ReplicatedClusters.ChangedMeanwhileException.class);
+    cluster.paused();
+    assertThatThrownBy(() -> clusters.check(cluster.state(), unfit))
+        .hasMessageContaining("is paused");
+  }
 }

@@ -1,8 +1,5 @@
 package dev.primacy.manager.operator;
 
-import dev.primacy.api.v1.SwitchoverFinding;
-import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.operation.Switchover;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,11 +10,14 @@ import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.SwitchoverCheck;
+import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.ProbeResult.Answer;
+import dev.primacy.core.operation.Switchover;
 import dev.primacy.manager.control.FakeLog;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +37,7 @@ final class SwitchoverHandlerTest {
       List.of(Optional.of(BACKUP), Optional.of(ServerActivity.getDefaultInstance()));
 
   private List<PreflightWarning> poolers = List.of();
-private Answer connection = Answer.ANSWERED;
+  private Answer connection = Answer.ANSWERED;
   private Map<NodeId, ServerDetails> details = Map.of();
 
   private final SwitchoverHandler desk =
@@ -124,32 +124,41 @@ private Answer connection = Answer.ANSWERED;
             PreflightWarningKind.PREFLIGHT_WARNING_KIND_NOT_INSPECTED);
   }
 
-@Test
-void aPoolerThatCannotPauseIsAnObstacleButNotForAShutdown() {
-poolers = List.of(PreflightWarnings.warning(PreflightWarningKind.PREFLIGHT_WARNING_KIND_POOLER_CANNOT_PAUSE, "no login"));
-assertThat(obstacle().getFound()).isEqualTo("no login");
-var shutdown = SwitchoverRequest.newBuilder().setCluster("orders").setRequestedBy(Switchover.BY_SHUTDOWN + "a");
-assertThat(desk.handle(shutdown.build()).getOperation()).isPositive();
-}
+  @Test
+  void aPoolerThatCannotPauseIsAnObstacleButNotForAShutdown() {
+    poolers =
+        List.of(
+            PreflightWarnings.warning(
+                PreflightWarningKind.PREFLIGHT_WARNING_KIND_POOLER_CANNOT_PAUSE, "no login"));
+    assertThat(obstacle().getFound()).isEqualTo("no login");
+    var shutdown =
+        SwitchoverRequest.newBuilder()
+            .setCluster("orders")
+            .setRequestedBy(Switchover.BY_SHUTDOWN + "a");
+    assertThat(desk.handle(shutdown.build()).getOperation()).isPositive();
+  }
 
-@Test
-void aSwitchoverToAnotherNodeIsAnObstacle() {
-cluster.apply(new ReplicatedCommand.PrepareSwitchover(new Switchover(new NodeId("a"), new NodeId("c"), "bob")));
-assertThat(obstacle().getCheck()).isEqualTo(SwitchoverCheck.SWITCHOVER_CHECK_NOTHING_ELSE_UNDER_WAY);
-}
+  @Test
+  void aSwitchoverToAnotherNodeIsAnObstacle() {
+    cluster.apply(
+        new ReplicatedCommand.PrepareSwitchover(
+            new Switchover(new NodeId("a"), new NodeId("c"), "bob")));
+    assertThat(obstacle().getCheck())
+        .isEqualTo(SwitchoverCheck.SWITCHOVER_CHECK_NOTHING_ELSE_UNDER_WAY);
+  }
 
-@Test
-void onlyAnOperatorEndsADuplicate() {
-cluster.silent("b", 5000);
-assertThat(obstacle().getNeedsOperator()).isFalse();
-cluster.duplicate("b");
-assertThat(obstacle().getNeedsOperator()).isTrue();
-}
+  @Test
+  void onlyAnOperatorEndsADuplicate() {
+    cluster.silent("b", 5000);
+    assertThat(obstacle().getNeedsOperator()).isFalse();
+    cluster.duplicate("b");
+    assertThat(obstacle().getNeedsOperator()).isTrue();
+  }
 
-/** Returns the first obstacle, which a dry run and a request must both find. */
-private SwitchoverFinding obstacle() {
-List<SwitchoverFinding> findings = request(true).getFindingsList();
-assertThat(request(false).getFindingsList()).isEqualTo(findings);
-return findings.stream().filter(f -> !f.getPassed()).findFirst().orElseThrow();
-}
+  /** Returns the first obstacle, which a dry run and a request must both find. */
+  private SwitchoverFinding obstacle() {
+    List<SwitchoverFinding> findings = request(true).getFindingsList();
+    assertThat(request(false).getFindingsList()).isEqualTo(findings);
+    return findings.stream().filter(f -> !f.getPassed()).findFirst().orElseThrow();
+  }
 }
