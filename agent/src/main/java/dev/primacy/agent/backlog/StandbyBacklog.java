@@ -9,6 +9,7 @@ import dev.primacy.os.FailureText;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.WalOriginals;
+import dev.primacy.postgres.config.SlotLimit;
 import dev.primacy.postgres.process.BackgroundTask;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -105,10 +106,20 @@ final class StandbyBacklog implements AutoCloseable {
     if (state.limitBytes() >= 0 && segments * state.segmentBytes() > state.limitBytes()) {
       progress =
           "more WAL waits than max_slot_wal_keep_size allows, so repair the archiver or raise that limit";
+    } else if (state.slot().isEmpty() && exceedsDisk(segments * state.segmentBytes())) {
+      progress = "more WAL waits than this node's disk can keep, so repair the archiver";
     } else if (!paused && !toKeep.isEmpty()) {
       copies.start(Duration.ZERO, () -> keep(view, upstream, toKeep));
     }
     report(view, lacking);
+  }
+
+  /** Copies must not take the space that was freed when the archive's slot was given up. */
+  private boolean exceedsDisk(long bytes) throws IOException {
+    return new SlotLimit(instance.config())
+        .megabytes()
+        .filter(most -> (bytes >> 20) > most)
+        .isPresent();
   }
 
   private void completePadding(SegmentChain chain, List<Long> wanted, Set<String> inWal)

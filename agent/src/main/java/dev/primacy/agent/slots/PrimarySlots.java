@@ -17,11 +17,14 @@ import java.util.Optional;
 /** Gives a primary a slot for each other node, and one for the archive. */
 final class PrimarySlots {
 
+  private static final Duration AFTER_GIVING_UP = Duration.ofMinutes(1);
+
   private record NodeSender(int pid, String ownSlot, Optional<Lsn> flushed, String heldSlot) {}
 
   private final LocalServerSettings config;
   private final Duration rowsHeld;
   private final Map<String, Deadline> rowsHeldUntil = new HashMap<>();
+  private final Map<String, Deadline> postponed = new HashMap<>();
 
   PrimarySlots(LocalServerSettings config, Duration rowsHeld) {
     this.rowsHeld = rowsHeld;
@@ -52,12 +55,18 @@ final class PrimarySlots {
           new Segments(config.directory().wal()).oldestBefore(end, local.server().segmentBytes());
       local.create(SlotNames.ARCHIVE, Optional.of(oldest.equals(Lsn.ZERO) ? end : oldest));
     }
+    postponed.values().removeIf(Deadline::hasPassed);
     for (String name : others.orElse(List.of())) {
-      if (local.find(name).isEmpty()) {
+      if (local.find(name).isEmpty() && !postponed.containsKey(name)) {
         // Only the node can give it a position: logical consumers take that for WAL that it holds.
         local.create(name, Optional.empty());
       }
     }
+  }
+
+  /** Delays the new slot of a node. A slow standby would take it at once, and be cut off again. */
+  void postpone(String givenUp) {
+    postponed.put(givenUp, Deadline.in(AFTER_GIVING_UP));
   }
 
   /** With {@code hot_standby_feedback}, the slot of a dead standby would stop vacuum for ever. */

@@ -73,6 +73,22 @@ record Slot(
     return physical && !temporary && !SlotNames.isOwn(name);
   }
 
+  /** Returns this slot under a second limit for its WAL. */
+  Slot limitedTo(long bytes) {
+    long safe = Math.min(bytes - keptBytes, safeBytes.orElse(Long.MAX_VALUE));
+    return new Slot(
+        name,
+        physical,
+        temporary,
+        active,
+        position,
+        lost,
+        holdsRows,
+        synced,
+        keptBytes,
+        Optional.of(safe));
+  }
+
   /** Whether it keeps more than half of what it may. */
   boolean isNearLimit() {
     return position.isPresent() && safeBytes.filter(safe -> safe < keptBytes).isPresent();

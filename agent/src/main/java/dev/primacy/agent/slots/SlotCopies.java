@@ -34,7 +34,8 @@ record SlotCopies(LocalSlots local, ForeignSlotsFile foreign, UpstreamSlots.Orig
       }
     }
     for (String name : wanted) {
-      if (local.find(name).isEmpty()) {
+      if (local.find(name).isEmpty()
+          && positionOf(name).filter(local.server()::isBeyondDisk).isEmpty()) {
         create(name);
       }
     }

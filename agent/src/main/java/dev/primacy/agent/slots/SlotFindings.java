@@ -28,7 +28,7 @@ record SlotFindings(
 
   List<ServerFinding> all() {
     List<ServerFinding> found = new ArrayList<>();
-    for (Slot slot : local.all()) {
+    for (Slot slot : local.withLimits(foreign)) {
       if (!slot.temporary() && !slot.synced()) {
         boolean isCopy =
             local.server().inRecovery() && (slot.isOwn() || foreign.keeps(slot.name()));
@@ -36,6 +36,11 @@ record SlotFindings(
             .ifPresent(found::add);
       }
     }
+    primary.stream()
+        .flatMap(originals -> originals.slots().stream())
+        .filter(slot -> slot.isForeign() && local.find(slot.name()).isEmpty())
+        .filter(slot -> slot.position().filter(local.server()::isBeyondDisk).isPresent())
+        .forEach(slot -> found.add(notCopied(slot, "the disk")));
     if (!local.withoutRoom().isEmpty()) {
       found.add(
           Findings.problem(
@@ -93,16 +98,19 @@ record SlotFindings(
                   .formatted(copy.name(), howToDrop(copy))));
     }
     if (copy.lost() && copy.isForeign() && original.flatMap(Slot::position).isPresent()) {
-      return Optional.of(
-          Findings.problem(
-              SERVER_FINDING_KIND_SLOTS_NOT_KEPT,
-              copy.name(),
-              "the replication slot %s needs more WAL than max_slot_wal_keep_size allows on this standby, so its reader would have a gap after a failover; let the reader catch up"
-                  .formatted(copy.name())));
+      return Optional.of(notCopied(copy, "max_slot_wal_keep_size"));
     }
     return original
         .filter(slot -> copy.isNearLimit() && !slot.isNearLimit())
         .map(_ -> nearLimit(copy));
+  }
+
+  private static ServerFinding notCopied(Slot slot, String limit) {
+    return Findings.problem(
+        SERVER_FINDING_KIND_SLOTS_NOT_KEPT,
+        slot.name(),
+        "the replication slot %s needs more WAL than %s allows on this standby, so its reader would have a gap after a failover; let the reader catch up"
+            .formatted(slot.name(), limit));
   }
 
   private static ServerFinding nearLimit(Slot slot) {
@@ -117,7 +125,7 @@ record SlotFindings(
     return Findings.problem(
         SERVER_FINDING_KIND_SLOT_NEAR_LIMIT,
         slot.name(),
-        "the replication slot %s keeps %s of WAL; after another %s, PostgreSQL gives it up to protect the disk, and %s, or add disk space and see max_slot_wal_keep_size"
+        "the replication slot %s keeps %s of WAL; after another %s, it is given up to protect the disk, and %s, or add disk space and see max_slot_wal_keep_size"
             .formatted(
                 slot.name(),
                 Amounts.bytes(slot.keptBytes()),

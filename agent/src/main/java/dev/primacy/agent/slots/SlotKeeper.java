@@ -67,6 +67,8 @@ public final class SlotKeeper implements AutoCloseable {
   private final StreamingSlot streaming;
   private final ReplacedSlots replaced;
   private Deadline nextMeasurement = Deadline.in(Duration.ZERO);
+  private long freeBytes;
+  private long walBytes;
   private volatile Optional<String> self = Optional.empty();
   private volatile Optional<List<String>> others = Optional.empty();
   private volatile @Nullable Rounds current;
@@ -332,17 +334,30 @@ public final class SlotKeeper implements AutoCloseable {
         throws SQLException, IOException {
       SuperuserSession open =
           session.of(situation.incarnation(), instance.config().times().patience());
-      LocalSlots local = new LocalSlots(instance.config(), open);
+      boolean measured = measureDiskIfDue(open);
+      LocalSlots local = new LocalSlots(instance.config(), open, freeBytes + walBytes);
       if (over || local.server().inRecovery() == situation.primary()) {
         return;
       }
       ForeignSlotsFile foreign = new ForeignSlotsFile(instance.config().dataDir());
       try {
-        measureDiskIfDue(open);
+        // This is also done during a pause, and before anything that needs space.
+        List<String> givenUp = local.protectDisk(foreign);
+        if (!givenUp.isEmpty()) {
+          givenUp.forEach(primarySlots::postpone);
+          open.execute("checkpoint"); // only that removes the WAL
+        }
+        if (measured) {
+          new SlotLimit(instance.config()).adjust(freeBytes, walBytes);
+        }
         change(local, foreign, open, originals);
         foreign.noteDropped(local);
       } finally {
-        kept = local.all().stream().filter(slot -> !slot.temporary()).map(Slot::wal).toList();
+        kept =
+            local.withLimits(foreign).stream()
+                .filter(slot -> !slot.temporary())
+                .map(Slot::wal)
+                .toList();
         List<String> withoutWal = local.withoutWal();
         usableCopies =
             local.all().stream()
@@ -385,13 +400,16 @@ public final class SlotKeeper implements AutoCloseable {
     }
   }
 
-  private void measureDiskIfDue(SuperuserSession open) throws SQLException, IOException {
-    if (nextMeasurement.hasPassed()) {
-      nextMeasurement = Deadline.in(BETWEEN_MEASUREMENTS);
-      new SlotLimit(instance.config())
-          .adjust(
-              Files.getFileStore(instance.directory().wal()).getUsableSpace(),
-              open.one("select sum(size)::bigint from pg_ls_waldir()", row -> row.getLong(1)));
+  /** Listing a large {@code pg_wal} is slow, so it is done early only if the disk fills quickly. */
+  private boolean measureDiskIfDue(SuperuserSession open) throws SQLException, IOException {
+    long free = Files.getFileStore(instance.directory().wal()).getUsableSpace();
+    if (!nextMeasurement.hasPassed() && Math.abs(free - freeBytes) <= freeBytes / 10) {
+      return false;
     }
+    walBytes = open.one("select sum(size)::bigint from pg_ls_waldir()", row -> row.getLong(1));
+    // A checkpoint may have removed files meanwhile. They must count as one or the other.
+    freeBytes = Math.max(free, Files.getFileStore(instance.directory().wal()).getUsableSpace());
+    nextMeasurement = Deadline.in(BETWEEN_MEASUREMENTS);
+    return true;
   }
 }

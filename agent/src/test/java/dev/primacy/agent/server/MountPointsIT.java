@@ -10,6 +10,7 @@ import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.order.Goal;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.datadir.Tablespaces;
@@ -20,6 +21,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -50,7 +53,7 @@ class MountPointsIT {
           umask 022
           disk() { mkdir -p $1; mount -t tmpfs -o size=$2,mode=755 none $1; chown postgres: $1; mkdir -m 700 $1/lost+found; }
           disk $ROOT 400m; cd $ROOT
-          disk a/data 400m; disk a/data/pg_wal 400m; disk space 100m; disk c/data 200m
+          disk a/data 400m; disk a/data/pg_wal 400m; disk space 100m; disk c/data 200m; disk d 300m; disk e 300m
           mkdir -p a/state b/state b/bound c/state other; chown postgres: */state other
           mount --bind other b/bound; ln -s bound b/data; chmod 750 other
           touch c/data/lost+found/rescued
@@ -67,6 +70,70 @@ class MountPointsIT {
         run("ROOT=" + ROOT + "\n" + script);
       }
     }
+  }
+
+  @Test
+  void ownSlotsAndCopiesAreNamedAndThenGivenUpBeforeTheDiskIsFull() throws Exception {
+    try (TestServer d = new TestServer(ROOT, "d", false);
+        TestServer e = new TestServer(ROOT, "e", false)) {
+      d.does(new CreateDatabaseCluster(1));
+      d.does(new LoadRule(2, DurabilityRule.NONE_REQUIRED));
+      e.does(new Clone(d.address(), 10));
+      TestCluster.attach(TablespacesIT.startedDetached(e), d, 11);
+      d.execute(
+          "select pg_create_physical_replication_slot(s, true) from unnest('{primacy_gone,barman}'::name[]) s");
+      List<TestServer> both = List.of(d, e);
+      for (TestServer server : both) {
+        server.execute(
+            "alter system set max_slot_wal_keep_size = " + (server.equals(d) ? "-1" : "'1TB'"),
+            "alter system set wal_keep_size = 0",
+            "select pg_reload_conf()");
+        server.local.setNodes(Map.of("d", d.address(), "e", e.address(), "gone", d.address()));
+      }
+      awaitObserving(both, () -> oldSlots(e).equals("barman primacy_gone"));
+      for (int i = 0; i < 8; i++) {
+        d.execute("select pg_switch_wal()", "checkpoint");
+      }
+      awaitObserving(both, () -> reports(d, "slot primacy_gone keeps"));
+
+      // Another program takes most of the remaining space, first on the standby.
+      e.local.noteGoal(new Goal.Paused(Goal.Paused.Serving.READS));
+      String replayed =
+          "select pg_last_wal_replay_lsn() >= '%s'"
+              .formatted(d.sql("select pg_current_wal_flush_lsn()"));
+      awaitObserving(both, () -> e.sql(replayed).equals("t"));
+      e.execute("checkpoint");
+      leaveLittleSpace("e");
+      awaitObserving(
+          both,
+          () -> oldSlots(e).isEmpty() && reports(e, "slot barman needs more WAL than the disk"));
+      assertThat(oldSlots(d)).isEqualTo("barman primacy_gone");
+      leaveLittleSpace("d");
+      awaitObserving(both, () -> oldSlots(d).equals("barman"));
+      assertThat(d.sql("show max_slot_wal_keep_size")).isEqualTo("-1");
+    }
+  }
+
+  private static void leaveLittleSpace(String disk) throws Exception {
+    long free = Files.getFileStore(ROOT.resolve(disk)).getUsableSpace();
+    run("fallocate -l %d %s/other".formatted(free - (2 << 20), ROOT.resolve(disk)));
+  }
+
+  private static String oldSlots(TestServer server) throws Exception {
+    return server.sql(
+        "select coalesce(string_agg(slot_name, ' ' order by slot_name), '') from pg_replication_slots where slot_name ~ 'gone|barman' and restart_lsn is not null");
+  }
+
+  private static boolean reports(TestServer server, String words) {
+    return server.details().getFindingsList().stream().anyMatch(f -> f.getCause().contains(words));
+  }
+
+  private static void awaitObserving(List<TestServer> servers, Callable<Boolean> condition) {
+    TestCluster.await()
+        .until(() -> {
+          servers.forEach(TestServer::facts);
+          return condition.call();
+        });
   }
 
   @Test

@@ -262,7 +262,11 @@ class SlotKeeperIT {
     new HostOwnedFiles(config).refresh();
     assertThat(file).content().contains("max_slot_wal_keep_size = '50MB'");
     new HostOwnedFiles(config.with(Map.of("max_slot_wal_keep_size", "-1"), config.hba())).refresh();
-    assertThat(file).content().contains("max_slot_wal_keep_size = '-1'").doesNotContain("50MB");
+    assertThat(file)
+        .content()
+        .contains("max_slot_wal_keep_size = '-1'")
+        .doesNotContain("max_slot_wal_keep_size = '50MB'");
+    assertThat(file).content().contains("\nwal_keep_size = '50MB'");
   }
 
   private static boolean hasPendingTermination(int pid) throws IOException {

@@ -183,8 +183,12 @@ public final class HostOwnedFiles {
 
   private String ownConf() throws IOException {
     SortedMap<String, String> settings = settings();
-    new SlotLimit(config)
-        .megabytes()
+    Optional<Long> forSlots = new SlotLimit(config).megabytes();
+    // On a small disk, the default would keep the WAL of a slot that was given up.
+    forSlots
+        .filter(limit -> limit < 1024 && !config.parameters().containsKey("wal_keep_size"))
+        .ifPresent(limit -> settings.replace("wal_keep_size", "1GB", limit + "MB"));
+    forSlots
         .filter(_ -> !leavesToOperator(SlotLimit.NAME))
         .ifPresent(limit -> settings.putIfAbsent(SlotLimit.NAME, limit + "MB"));
     return HEAD + tls().map(ServerTlsSettings::renewalMark).orElse("") + lines(settings);

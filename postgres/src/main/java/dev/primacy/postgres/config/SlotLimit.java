@@ -15,7 +15,7 @@ public record SlotLimit(LocalServerSettings config) {
   public static final String NAME = "max_slot_wal_keep_size";
 
   /** Returns the last measured limit in megabytes; empty before the first measurement. */
-  Optional<Long> megabytes() throws IOException {
+  public Optional<Long> megabytes() throws IOException {
     return DurableFiles.read(file())
         .map(String::strip)
         .filter(text -> text.matches("\\d{1,9}"))
@@ -37,6 +37,16 @@ public record SlotLimit(LocalServerSettings config) {
 
   public static long megabytesFor(long freeBytes, long walBytes) {
     return Math.min((freeBytes / 2 + walBytes / 2) >> 20, 999_999_999);
+  }
+
+  /**
+   * Returns how much WAL Primacy's own slots may keep at most, whatever the setting is. The rest is
+   * for the WAL of two checkpoints, but between a tenth and a quarter of the space.
+   *
+   * @param spaceBytes the free space of the disk, and what {@code pg_wal} has
+   */
+  public static long bytesForOwnSlots(long spaceBytes, long maxWalBytes) {
+    return spaceBytes - Math.clamp(2 * maxWalBytes, spaceBytes / 10, spaceBytes / 4);
   }
 
   private Path file() {
