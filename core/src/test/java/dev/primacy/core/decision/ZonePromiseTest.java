@@ -193,6 +193,8 @@ final class ZonePromiseTest {
           x x y y | other_zone=true fallback=30s | x y z | x FALLBACK, y FALLBACK, z WRITES_CONTINUE
           x x y y | other_zone=true fallback=30s | x y y | x FALLBACK, y NO_MAJORITY
           x y     | standbys=0                   | x y z | x FAILOVER at risk, y WRITES_CONTINUE, z WRITES_CONTINUE
+          x y     | standbys=0                   | x z z | x FAILOVER at risk, y WRITES_CONTINUE, z WRITES_CONTINUE
+          x y     | standbys=0                   | x y y | x FAILOVER at risk, y NO_MAJORITY
           x y z z | other_zone=true standbys=2   | x y z | x FAILOVER, y WRITES_CONTINUE, z TOO_FEW_STANDBYS
           x x x   | ''                           | x y z | x NO_CANDIDATE at risk, y WRITES_CONTINUE, z WRITES_CONTINUE
           x x -   | ''                           | x y z | x NO_CANDIDATE at risk, y WRITES_CONTINUE, z WRITES_CONTINUE

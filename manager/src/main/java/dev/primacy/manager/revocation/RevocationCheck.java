@@ -12,8 +12,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Says why a certificate cannot be revoked yet. A primary whose agent is refused loses its lease,
- * and stops. A manager that is refused may cost the group its majority, and then every lease ends.
+ * Says why a certificate cannot be revoked yet. A primary whose agent is refused may lose its
+ * lease, and stop. A manager that is refused may cost the group its majority, and then no manager
+ * renews a lease.
  */
 final class RevocationCheck {
 

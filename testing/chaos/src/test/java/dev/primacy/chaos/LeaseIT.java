@@ -8,6 +8,8 @@ import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.HostNetworkNamespaces.Direction;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.fencing.LeaseFile;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.NodePostgres;
@@ -100,7 +102,15 @@ class LeaseIT {
       await().atMost(RealCluster.SOON).until(() -> !agent.isAlive());
       assertThatItRunsFor(LEASE, server);
       cluster.startAgent(primary);
-      assertThatItRunsFor(LEASE.multipliedBy(2), server);
+      LeaseFile file = new LeaseFile(cluster.plan().node(primary).stateDir());
+      await("the new agent has extended the lease")
+          .atMost(RealCluster.SOON)
+          .until(() ->
+              file.load()
+                  .filter(lease ->
+                      !lease.isInherited() && !lease.isOver(new MonoTime(System.nanoTime())))
+                  .isPresent());
+      assertThatItRunsFor(SHORTEST, server);
 
       // Its agent starts it again, but detached.
       var _ = standby.kill();
