@@ -95,8 +95,9 @@ public final class NodeAdmission {
         boolean isNew = node.isEmpty() && !view.state().isObserved();
         boolean observed = isNew && bringsOwnData(view.state(), report.get());
         boolean outdated = isNew && !observed && hasUnknownData(view, report.get().memory());
-        return Optional.of(
-            new Register(id, report.get().settings(), outdated, observed, enrolmentIndex));
+        // An index from the log of other managers must not keep later agents out.
+        long since = Math.min(enrolmentIndex, view.state().revision());
+        return Optional.of(new Register(id, report.get().settings(), outdated, observed, since));
       }
       if (!node.get().settings().equals(report.get().settings())) {
         return Optional.of(new UpdateSettings(id, report.get().settings()));

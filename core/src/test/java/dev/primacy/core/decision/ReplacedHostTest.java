@@ -80,6 +80,14 @@ final class ReplacedHostTest {
     assertThat(RecoveryPlan.of(List.of(old, primary)).orElseThrow().missing()).contains(node("b"));
   }
 
+  @Test
+  void anIndexFromOtherManagersKeepsNoLaterAgentOut() {
+    cluster.memory("b", m -> m.enrolmentIndex(5000));
+    cluster.apply(NodeAdmission.register(cluster.view()).orElseThrow());
+    replace("b");
+    assertThat(report("b").isReplaced(cluster.state())).isFalse();
+  }
+
   private void replace(String name) {
     cluster.promised(name).memory(name, m -> m.enrolmentIndex(cluster.state().revision()));
     cluster.apply(NodeAdmission.register(cluster.view()).orElseThrow());
