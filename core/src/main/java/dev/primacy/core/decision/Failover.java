@@ -168,7 +168,9 @@ public final class Failover {
             .filter(n -> !n.equals(choice.candidate()) && !choice.followers().contains(n))
             .filter(n -> !isStoppedForSwitchover(view, begun, n))
             .filter(n -> !view.state().isOutOfService(n))
-            .filter(n -> couldEndWait(view, choice.candidate(), n))
+            .filter(n ->
+                (losesKnownWal(view, choice) && n.equals(begun.cause().node()))
+                    || couldEndWait(view, choice.candidate(), n))
             .filter(n -> !UnfollowedPrimary.isPassedOver(view, begun, n))
             .flatMap(n -> view.report(n).stream())
             .anyMatch(r -> mayBecomeCandidate(view, begun, r) && r.facts().trouble().isEmpty());
