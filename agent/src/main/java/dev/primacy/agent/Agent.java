@@ -79,6 +79,7 @@ public final class Agent implements AutoCloseable {
   private static final Duration FOR_MANAGERS = Duration.ofSeconds(15);
   // A manager may restart together with this agent, and be needed for a majority.
   private static final Duration FOR_RESTARTING_MANAGERS = Duration.ofSeconds(60);
+  private static final Duration FOR_REPORT = Duration.ofSeconds(2);
   private static final Duration FOR_SERVER_END = Duration.ofSeconds(10);
   private static final Duration INTERVAL = Duration.ofMillis(20);
 
@@ -353,11 +354,22 @@ public final class Agent implements AutoCloseable {
     HostShutdown.handOver(
         () -> lastReport.map(AgentGauges.TimedReport::report),
         () -> ManagerLink.handOver(links.all(), settings.cluster(), settings.node()));
+    announceHostShutdown();
     disarmWatchdog(FOR_MANAGERS);
     loop.stop();
     control.join();
     HostShutdown.stop(server);
     role.hostShutsDown();
+  }
+
+  /** Tells the managers, so that commits do not wait their whole fallback time for this node. */
+  private void announceHostShutdown() throws IOException {
+    server.postgres().announceHostShutdown();
+    wakeLoop();
+    var _ =
+        await(
+            FOR_REPORT,
+            () -> lastReport.filter(last -> last.report().facts().isStopPlanned()).isPresent());
   }
 
   /**

@@ -226,7 +226,10 @@ public final class LocalFactsCollector implements AutoCloseable {
     return silent.mayCountTwice(observations.proven().map(p -> p.rule().required()).orElse(0));
   }
 
-  /** Returns the walsenders whose standbys were silent at the last observation of a primary. */
+  /**
+   * Returns the walsenders whose standbys were silent or far behind at the last observation of a
+   * primary.
+   */
   public List<Integer> goneStandbys() {
     return silent.gone();
   }

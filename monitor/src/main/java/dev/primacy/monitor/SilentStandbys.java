@@ -1,6 +1,7 @@
 package dev.primacy.monitor;
 
 import dev.primacy.core.node.ObservedServer.Walsender;
+import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.session.ServerState.Sender;
 import java.time.Duration;
@@ -60,14 +61,26 @@ final class SilentStandbys {
         .toList();
   }
 
-  /** The process IDs of the walsenders whose standbys are silent and have left the rule. */
+  /**
+   * The process IDs of the walsenders for which a shutdown must not wait: their standbys are silent
+   * and have left the rule, or are far behind another one. They get the rest from the next primary.
+   */
   List<Integer> gone() {
     List<Walsender> connected = connected();
     return all.stream()
         .map(Silence::sender)
-        .filter(s -> !s.synchronous() && !connected.contains(s.row()))
+        .filter(s ->
+            (!s.synchronous() && !connected.contains(s.row())) || isFarBehind(s.row(), connected))
         .map(Sender::pid)
         .toList();
+  }
+
+  private static boolean isFarBehind(Walsender standby, List<Walsender> others) {
+    return !standby.replayed().equals(Lsn.ZERO)
+        && others.stream()
+            .filter(Walsender::isServer)
+            .anyMatch(other ->
+                other.flushed().bytesSince(standby.flushed()) > FailoverReadiness.USUAL_LAG_BYTES);
   }
 
   private long holders(Lsn end) {

@@ -37,6 +37,14 @@ class SilentStandbysTest {
     assertThat(standbys.mayCountTwice(2)).containsExactly(ahead);
   }
 
+  @Test
+  void aShutdownDoesNotWaitForAStandbyThatIsFarBehindAnother() {
+    standbys.observe(
+        List.of(sender(1, 0, 100 << 20), sender(2, 0, 90 << 20), sender(3, 0, 50 << 20)), 0);
+
+    assertThat(standbys.gone()).containsExactly(3);
+  }
+
   private static Sender sender(int pid, int reply, long flushed) {
     Lsn end = new Lsn(flushed);
     return new Sender(

@@ -34,7 +34,9 @@ public record ApplyDelay(LocalInstance instance) {
           "recovery_min_apply_delay is suspended until this standby has caught up, because writes may need it");
     } else if (!wanted && saved.isPresent()) {
       AutoConf without = file.without(List.of(SAVED, SETTING));
-      load(saved.get().isEmpty() ? without : without.with(Map.of(SETTING, saved.get())));
+      // An operator may have set another delay meanwhile.
+      String delay = file.value(SETTING).filter(value -> !value.equals("0")).orElse(saved.get());
+      load(delay.isEmpty() ? without : without.with(Map.of(SETTING, delay)));
       LOGGER.info("recovery_min_apply_delay applies again");
     }
   }

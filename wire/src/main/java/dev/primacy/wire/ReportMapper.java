@@ -114,6 +114,7 @@ public final class ReportMapper {
                 .getShutdownBuilder()
                 .setUnderWay(s.underWay())
                 .setSeconds(s.seconds())
+                .setPlanned(s.planned())
                 .setHeldUpBy(s.heldUpBy()));
     return builder.putAllLimits(facts.limits()).addAllFailoverSlots(facts.failoverSlots()).build();
   }
@@ -143,7 +144,10 @@ public final class ReportMapper {
 
   private static LocalFacts.Shutdown shutdown(Shutdown shutdown) {
     return new LocalFacts.Shutdown(
-        shutdown.getUnderWay(), shutdown.getSeconds(), shutdown.getHeldUpBy());
+        shutdown.getUnderWay(),
+        shutdown.getSeconds(),
+        shutdown.getHeldUpBy(),
+        shutdown.getPlanned());
   }
 
   private static Server server(ObservedServer server) {

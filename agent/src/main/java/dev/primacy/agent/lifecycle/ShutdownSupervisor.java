@@ -51,7 +51,7 @@ public final class ShutdownSupervisor {
 
   /**
    * @param isFast false if it may be a smart shutdown, which waits until all clients leave
-   * @param goneStandbys the walsenders whose standbys were silent before it began
+   * @param goneStandbys the walsenders whose standbys were silent or far behind before it began
    * @param resumable the logical walsenders whose consumers get the rest from the next primary
    */
   public ShutdownSupervisor(
@@ -86,7 +86,7 @@ public final class ShutdownSupervisor {
     String description = String.join("; ", heldUpBy.values());
     int seconds = (int) Duration.ofNanos(observedAt - beganAt).toSeconds();
     LocalFacts updated =
-        facts.with(new LocalFacts.Shutdown(runs && !hasFailed, seconds, description));
+        facts.with(new LocalFacts.Shutdown(runs && !hasFailed, seconds, description, false));
     return runs && !description.isEmpty()
         ? updated.withTrouble("its shutdown is held up by " + description)
         : updated;

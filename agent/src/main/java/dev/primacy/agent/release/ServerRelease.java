@@ -8,6 +8,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.node.LocalEffect.LetGo;
 import dev.primacy.core.order.Goal;
 import dev.primacy.os.Deadline;
+import dev.primacy.postgres.ApplyDelay;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.WalOriginals;
@@ -112,6 +113,7 @@ public final class ServerRelease {
   }
 
   private EffectOutcome release(LetGo step, Deadline deadline) throws IOException, SQLException {
+    new ApplyDelay(instance).setSuspended(false);
     boolean asPrimary = step.asPrimary();
     Optional<Postmaster> running = instance.postmaster();
     boolean writes =

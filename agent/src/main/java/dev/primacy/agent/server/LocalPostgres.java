@@ -137,6 +137,8 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private Optional<WritePause> writePause = Optional.empty();
   private Optional<ShutdownSupervisor> shutdown = Optional.empty();
   private volatile long askedToStop; // an incarnation
+  private volatile boolean restarts;
+  private volatile boolean hostShutsDown;
   private final CopyProgress copying = new CopyProgress();
   private volatile ServerDetails details = ServerDetails.getDefaultInstance();
   private volatile Optional<String> trouble = Optional.empty();
@@ -274,6 +276,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       if (facts.server() instanceof ObservedServer.Standby || facts.incarnation() == 0) {
         catalog.clearFindings();
       }
+      facts = withPlannedStop(facts);
       ServerDetails.Builder found = collector.details().toBuilder();
       tls.checkIfDue(facts.server());
       found.addAllFindings(tls.findings()).addAllFindings(instance.findings().all());
@@ -390,6 +393,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     try {
       found = facts.withStoredTimeline(instance.directory().history().newest().current());
       standbySignal.removeOnce(goal, facts.server());
+      new ApplyDelay(instance).setSuspended(false);
       serverLog.rotateIfNeeded();
       if (facts.server() instanceof ObservedServer.Standby standby) {
         // The slot of a finished copy would fill the primary's disk.
@@ -413,6 +417,20 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     if (closedEnd().isEmpty()) {
       slots.keepIfDue(facts, pause.isPresent());
     }
+  }
+
+  /** Lets the next observations report a planned stop. May be called from any thread. */
+  public void announceHostShutdown() {
+    hostShutsDown = true;
+  }
+
+  private LocalFacts withPlannedStop(LocalFacts facts) {
+    if (restarts
+        && facts.server() instanceof ObservedServer.Standby
+        && facts.incarnation() != askedToStop) {
+      restarts = false;
+    }
+    return restarts || hostShutsDown ? facts.withPlannedStop() : facts;
   }
 
   /** Notices a shutdown, helps it to its end, and reports it until the next start. */
@@ -560,6 +578,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     boolean begun = pause.isEmpty() && new ServerStopper(instance).endCleanly(incarnation);
     if (begun) {
       askedToStop = incarnation;
+      restarts = true;
     }
     return begun;
   }

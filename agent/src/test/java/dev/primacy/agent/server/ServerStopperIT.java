@@ -61,6 +61,18 @@ class ServerStopperIT {
   }
 
   @Test
+  void aRequestedRestartIsReportedAsPlannedUntilTheStandbyAnswersAgain() throws Exception {
+    TestServer b = cluster.standby("b", a, 101);
+
+    assertThat(b.local.endCleanly(b.facts().incarnation())).isTrue();
+    TestCluster.await().until(() -> b.facts().server().equals(new ObservedServer.Down(false)));
+    assertThat(b.facts().isStopPlanned()).isTrue();
+
+    b.does(new StartDetached());
+    TestCluster.await().until(() -> !b.facts().isStopPlanned());
+  }
+
+  @Test
   void anAgentThatComesLaterSeesTheOrphansToo() throws Exception {
     keepBusy();
     Libc.kill(a.postmaster(), Libc.SIGKILL);

@@ -28,6 +28,7 @@ import dev.primacy.operatorclient.ManagerClient;
 import dev.primacy.postgres.config.StandbyLimits;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import picocli.CommandLine.Command;
@@ -217,6 +218,9 @@ public final class RestartCommand extends RemoteCommand {
     for (Role role : List.of(Role.ROLE_STANDBY, Role.ROLE_UNKNOWN, Role.ROLE_PRIMARY)) {
       status.getNodesList().stream()
           .filter(n -> n.getRole() == role && (rolling || n.getName().equals(node)))
+
+          // A delayed standby cannot stand in for the others after its restart.
+          .sorted(Comparator.comparing(n -> n.getDetails().getReplayPace().getDelayMillis() > 0))
           .forEach(nodes::add);
     }
     if (nodes.isEmpty()) {

@@ -114,8 +114,7 @@ public final class EnumText {
       case STANDING_DELAYED -> "holds as much WAL, but has recovery_min_apply_delay";
       case STANDING_WAL_SOURCE ->
           "is less suitable, and sent the chosen node the WAL that it lacked";
-      case STANDING_LEFT_AHEAD ->
-          "holds more WAL, which no commit needs and which could not be fetched; it will be rewound";
+      case STANDING_LEFT_AHEAD -> "holds more WAL, which could not be fetched; it will be rewound";
       case STANDING_EXCLUDED -> "its settings forbid its promotion";
       case STANDING_REINSTATABLE -> "was primary and still runs";
       case STANDING_UNSPECIFIED, UNRECOGNIZED -> "unknown to this version of primacy";

@@ -248,7 +248,7 @@ final class StateCodec {
             .setSettings(ValueMapper.write(node.settings()))
             .setEnrolled(node.registrationIndex())
             .setEnrolmentIndex(node.enrolmentIndex())
-            .setJoined(node.joined());
+            .setJoining(!node.joined());
     node.observed().map(AdoptionCodec::write).ifPresent(builder::setObserved);
     node.grant().ifPresent(grant -> builder.setSyncStandbyGrant(ValueMapper.write(grant)));
     node.rebuild()
@@ -283,7 +283,7 @@ final class StateCodec {
                     node.getRebuild().getVoidsData()))
             : Optional.empty(),
         node.hasObserved() ? Optional.of(AdoptionCodec.read(node.getObserved())) : Optional.empty(),
-        node.getJoined());
+        !node.getJoining());
   }
 
   static StateProto.LoggedDurabilityRule write(LoggedDurabilityRule rule) {

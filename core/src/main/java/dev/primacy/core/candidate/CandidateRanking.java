@@ -8,6 +8,7 @@ import dev.primacy.core.evidence.RankedCandidate.Standing;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Lsn;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -157,7 +158,9 @@ public final class CandidateRanking {
   }
 
   private long bytesToReplay(FailoverCandidate candidate) {
-    return bytesToFetch(candidate) + candidate.backlog();
+    // A standby that lets nobody in does not say how far it has replayed.
+    return bytesToFetch(candidate)
+        + (candidate.replayed().equals(Lsn.ZERO) ? 0 : candidate.backlog());
   }
 
   private boolean mayBePromoted(FailoverCandidate candidate) {

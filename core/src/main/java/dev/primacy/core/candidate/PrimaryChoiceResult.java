@@ -221,17 +221,16 @@ public record PrimaryChoiceResult(
               .findFirst()
               .map(source -> new CatchUp(next.node(), source));
       boolean doesWithout =
-          !ranking.holdsMost(next)
-              && (catchUp.isEmpty() || isStalled(view, next, view.times().grace()))
-              && losesNothing(view, notAhead(all, next));
+          !ranking.holdsMost(next) && mayDoWithout(view, all, ranking, next, catchUp.isPresent());
       boolean hasEnough = ranking.holdsMost(next) || doesWithout;
       if (hasEnough && detached.contains(next)) {
         return choose(view, begun, next, notAhead(detached, next), ranking);
       }
-      if ((hasEnough || catchUp.isPresent()) && !isStalled(view, next, view.times().stuck())) {
+      Duration limit = hasEnough ? view.times().patience() : view.times().stuck();
+      if ((hasEnough || catchUp.isPresent()) && !isStalled(view, next, limit)) {
         return catchingUp(catchUp.filter(_ -> !doesWithout));
       }
-      catchUp.ifPresent(stalled::add);
+      catchUp.filter(_ -> !doesWithout).ifPresent(stalled::add);
     }
     return stalled.isEmpty()
         ? waiting(NoActionReason.ONLY_EXCLUDED_NODES_ARE_COMPLETE)
@@ -249,16 +248,35 @@ public record PrimaryChoiceResult(
   }
 
   /**
-   * Whether a quorum of these candidates suffices. A loss that the policy or an operator accepts is
-   * no reason to discard commits that a running node holds.
+   * Whether {@code next} gives up the WAL of the nodes that are ahead, which are then rewound. The
+   * other candidates must prove fence and completeness alone.
+   *
+   * <p>That is done soon if it costs nothing: a quorum shows that no commit needs this WAL, and no
+   * commit will wait for those nodes. Otherwise it is the last resort.
    */
-  private static boolean losesNothing(ClusterView view, List<FailoverCandidate> candidates) {
-    CandidateProof proof = new CandidateProof(view, candidates);
-    return proof.fences(Optional.empty()).isPresent()
-        && proof
-            .completeness()
-            .filter(all -> all.stream().allMatch(Completeness.QuorumIntact.class::isInstance))
-            .isPresent();
+  private static boolean mayDoWithout(
+      ClusterView view,
+      List<FailoverCandidate> all,
+      CandidateRanking ranking,
+      FailoverCandidate next,
+      boolean hasSource) {
+    if (hasSource && !isStalled(view, next, view.times().grace())) {
+      return false;
+    }
+    List<FailoverCandidate> rest = notAhead(all, next);
+    CandidateProof proof = new CandidateProof(view, rest);
+    Optional<List<Completeness>> completeness = proof.completeness();
+    if (proof.fences(Optional.empty()).isEmpty() || completeness.isEmpty()) {
+      return false;
+    }
+    boolean staysWritable =
+        followers(view, next, rest).size() >= view.state().policy().required()
+            || all.stream()
+                .noneMatch(c -> !rest.contains(c) && view.canAcknowledgeFor(next.node(), c.node()));
+    return (staysWritable
+            && completeness.get().stream().allMatch(Completeness.QuorumIntact.class::isInstance))
+        || (ranking.promotable().stream().noneMatch(ranking::holdsMost)
+            && (!hasSource || isStalled(view, next, view.times().stuck())));
   }
 
   /** Waits if the evidence needs a node that has not detached from its catch-up yet. */

@@ -25,6 +25,7 @@ import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.wal.Position;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -314,11 +315,30 @@ final class DurabilityRuleUpdater {
 
   /** Whether fewer than W standbys have been connected for as long as the policy waits. */
   private boolean mayDegrade() {
-    Optional<Duration> limit = view.state().fallbackAfter();
+    Optional<Duration> limit =
+        view.state()
+            .fallbackAfter()
+            .map(wait ->
+                isWaitPlanned() ? Collections.min(List.of(wait, view.times().drop())) : wait);
     return limit
         .flatMap(
             most -> view.shortSince().filter(since -> view.now().since(since).compareTo(most) >= 0))
         .isPresent();
+  }
+
+  /**
+   * Whether commits wait for a standby that an operator has just stopped. It is not about to
+   * return.
+   */
+  private boolean isWaitPlanned() {
+    DurabilityRule rule = primaryEpoch.newestRule().rule();
+    return view.state().nodes().ids().stream()
+        .filter(id ->
+            rule.names(id) || (rule.lacksSyncStandbys() && NodeAdmission.mayEndWait(view, id)))
+        .map(view::observations)
+        .filter(node -> !node.isSilentFor(view.now(), view.times().stuck()))
+        .flatMap(node -> node.report().stream())
+        .anyMatch(heard -> heard.report().facts().isStopPlanned());
   }
 
   /**

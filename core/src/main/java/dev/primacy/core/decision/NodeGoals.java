@@ -234,6 +234,14 @@ public final class NodeGoals {
     if (report.server() instanceof ObservedServer.Standby && !view.hasVoidData(report)) {
       return candidate(view, begun, id);
     }
+    // A standby that lets nobody in shows its progress only when a detach has restarted it.
+    if (report.server() instanceof ObservedServer.Unresponsive closed
+        && closed.isCatchingUp()
+        && report.memory().goal() instanceof Goal.CatchUp ongoing
+        && report.hasPromised(view.state())
+        && !view.progress(id).catchUp().isStalledFor(view.times().grace(), view.state().epoch())) {
+      return ongoing;
+    }
     if (old.isEmpty() || view.hasVoidData(report)) {
       return new Goal.Detached();
     }

@@ -26,7 +26,7 @@ public record RankedCandidate(NodeId node, Position position, Standing standing)
     DELAYED,
     /** It held more WAL, which the chosen node has fetched from it. */
     WAL_SOURCE,
-    /** It holds more WAL, which no commit needs and the chosen node could not fetch. */
+    /** It holds more WAL, which the chosen node could not fetch. */
     LEFT_AHEAD
   }
 }

@@ -54,8 +54,10 @@ public record LocalFacts(
    * @param underWay false once the server has ended, or the agent has failed to end it
    * @param seconds how long it has taken
    * @param heldUpBy the processes that held it up, in words; empty if none did
+   * @param planned whether an operator restarts this standby through Primacy, or shuts its host
+   *     down
    */
-  public record Shutdown(boolean underWay, int seconds, String heldUpBy) {}
+  public record Shutdown(boolean underWay, int seconds, String heldUpBy, boolean planned) {}
 
   public LocalFacts {
     limits = Collections.unmodifiableSortedMap(new TreeMap<>(limits));
@@ -198,6 +200,16 @@ public record LocalFacts(
         archivedTimeline,
         failoverSlots,
         watchdog);
+  }
+
+  public LocalFacts withPlannedStop() {
+    return with(
+        new Shutdown(
+            isStopping(), shutdown.map(Shutdown::seconds).orElse(0), stopHeldUpBy(), true));
+  }
+
+  public boolean isStopPlanned() {
+    return shutdown.filter(Shutdown::planned).isPresent();
   }
 
   public boolean isStopping() {

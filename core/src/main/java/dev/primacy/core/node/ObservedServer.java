@@ -71,6 +71,10 @@ public sealed interface ObservedServer {
       this(reason, Optional.empty());
     }
 
+    public boolean isCatchingUp() {
+      return following.filter(Upstream::isForCatchUp).isPresent();
+    }
+
     public boolean isClosedStandby() {
       return following.isPresent();
     }

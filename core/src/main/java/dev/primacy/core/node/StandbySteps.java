@@ -64,6 +64,11 @@ final class StandbySteps {
 
   /** Streams from the source until the standby holds all its WAL, and then detaches again. */
   static NodeControllerResult catchUp(Goal.CatchUp goal, StepContext context) {
+    if (goal.source().isPresent()
+        && context.server() instanceof Unresponsive server
+        && server.isCatchingUp()) {
+      return new Rest(Why.NO_ANSWER);
+    }
     if (goal.source().isEmpty() || !(context.server() instanceof Standby standby)) {
       return detached(context);
     }

@@ -11,8 +11,8 @@ import java.time.Duration;
  * Whether a node advances while it fetches WAL from a failover candidate. This is remembered for
  * the whole epoch, so that a catch-up that was given up does not begin again.
  *
- * @param fetching whether its last report showed a goal to fetch WAL
- * @param stalled for how long it has neither received nor replayed WAL under such a goal
+ * @param fetching whether its last report showed a catch-up
+ * @param stalled for how long it has neither received nor replayed WAL in a catch-up
  */
 public record CatchUpProgress(
     Epoch epoch, boolean fetching, Lsn end, Lsn replayed, Duration stalled) {
@@ -20,7 +20,10 @@ public record CatchUpProgress(
       new CatchUpProgress(Epoch.NONE, false, Lsn.ZERO, Lsn.ZERO, Duration.ZERO);
 
   CatchUpProgress after(AgentReport report, Duration sinceLastReport) {
-    if (!(report.memory().goal() instanceof Goal.CatchUp(var source) && source.isPresent())) {
+    boolean isOrdered =
+        report.memory().goal() instanceof Goal.CatchUp(var source) && source.isPresent();
+    // A node that fails to detach afterwards is stalled too.
+    if (!isOrdered && !(report.server() instanceof ObservedServer.Standby s && s.isCatchingUp())) {
       return fetching ? new CatchUpProgress(epoch, false, end, replayed, stalled) : this;
     }
     if (report.server() instanceof ObservedServer.Standby standby

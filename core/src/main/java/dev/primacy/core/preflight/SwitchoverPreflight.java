@@ -20,6 +20,7 @@ import dev.primacy.core.operation.OperationProblem.Kind;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.PeerConnections;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -110,6 +111,17 @@ public final class SwitchoverPreflight {
 
   private static List<String> failoverSlots(ClusterView view, NodeId node) {
     return view.lateReport(node).map(report -> report.facts().failoverSlots()).orElse(List.of());
+  }
+
+  /**
+   * Orders the targets that pass all checks, best first, by the traits that also rank them in a
+   * failover.
+   */
+  public static Comparator<NodeId> bestTargetFirst(ClusterView view) {
+    return Comparator.comparing((NodeId id) -> view.isDelayed(id) || view.lacksFsync(id))
+        .thenComparing(id -> ofSlots(view, id).isPresent())
+        .thenComparing(id -> view.state().nodes().find(id).orElseThrow().settings().promotion())
+        .thenComparing(view.state()::hasUpstreamTag);
   }
 
   /** Makes all checks, so that the operator sees all obstacles at once. */
@@ -237,8 +249,13 @@ public final class SwitchoverPreflight {
     ExpectedTakeover takeover = ExpectedTakeover.ofSwitchover(view, target);
     int left = takeover.followers().size();
     if (left < takeover.required()) {
+      boolean mayStart =
+          view.state().nodes().ids().stream()
+                  .filter(id -> view.canAcknowledgeFor(target, id) && !view.isDelayed(id))
+                  .count()
+              >= takeover.required();
       addFinding(
-          Check.TARGET_MAY_BE_PRIMARY,
+          mayStart ? Check.TARGET_REACHED : Check.TARGET_MAY_BE_PRIMARY,
           false,
           view.state().policy().otherZone()
               ? "writes would stop, because commits need %d standbys in another zone than %s, and %d run; check agent.tags.zone, or choose another node"

@@ -4,9 +4,11 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.given.ViewBuilder;
@@ -100,13 +102,55 @@ final class CatchUpTest {
 
   @Test
   void walThatNoCommitNeedsIsGivenUpSoon() {
-    cluster.pendingRule(1, "b").activate();
+    cluster.neverAcknowledges("c").pendingRule(1, "b").activate();
     failOver();
     fetchesAt("1:90", 2_000);
     assertThat(goalOfB()).isEqualTo(new Goal.Detached());
 
     cluster.candidate("b", "1:90");
     assertThat(decision()).isEqualTo("b CHOSEN, c LEFT_AHEAD");
+  }
+
+  @Test
+  void butNotIfCommitsWouldThenWaitForTheRewindOfTheSource() {
+    cluster.pendingRule(1, "b").activate();
+    failOver();
+    fetchesAt("1:90", 9_999);
+
+    assertThat(goalOfB()).isEqualTo(FETCH);
+  }
+
+  @Test
+  void aLossThatThePolicyAllowsIsTheLastResort() {
+    cluster.policy(Policy.ASYNC.withLoss(LossPolicy.ofLagLastSeen(50))).pendingRule(0, "");
+    cluster.apply(
+        new ReplicatedCommand.ActivateRule(
+            cluster.state().revision(),
+            Optional.of(new LoggedDurabilityRule.Floor.At(Texts.at("1:80")))));
+    cluster
+        .begin()
+        .promised("a")
+        .sees("a", new ObservedServer.Down(false))
+        .candidate("b", "1:90")
+        .candidate("c", "1:100");
+    fetchesAt("1:90", 9_999);
+    assertThat(goalOfB()).isEqualTo(FETCH);
+
+    fetchesAt("1:90", 10_000);
+    assertThat(goalOfB()).isEqualTo(new Goal.Detached());
+  }
+
+  @Test
+  void aStandbyThatLetsNobodyInGetsTimeToFetch() {
+    failOver();
+    fetchesAt("1:90", 0);
+    cluster.sees(
+        "b",
+        new ObservedServer.Unresponsive(
+            "closed",
+            Optional.of(ObservedServer.Upstream.forCatchUp(ClusterBuilder.address("c")))));
+
+    assertThat(goalOfB()).isEqualTo(FETCH);
   }
 
   @Test

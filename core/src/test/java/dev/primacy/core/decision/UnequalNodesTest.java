@@ -10,6 +10,7 @@ import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.Policies;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.id.Epoch;
@@ -54,9 +55,24 @@ final class UnequalNodesTest {
             new Decision.Commit(new ReplicatedCommand.ChangeRule(DurabilityRule.NONE_REQUIRED)));
   }
 
+  @ParameterizedTest
+  @CsvSource({"true, 1000, true", "true, 999, false", "false, 9999, false"})
+  void aPairDoesNotWaitItsFallbackTimeForAPlannedStop(
+      boolean planned, long waited, boolean fallsBack) {
+    ClusterBuilder cluster =
+        pair().sees("b", new ObservedServer.Down(false)).given(v -> v.shortFor(waited));
+    if (planned) {
+      cluster.facts("b", FactsBuilder::plannedStop);
+    }
+
+    assertThat(DurabilityRuleUpdater.decide(cluster.view()) instanceof Decision.Commit)
+        .isEqualTo(fallsBack);
+  }
+
   @Test
   void neitherATagNorALostDiskMakesAPairOfThreeNodes() {
-    assertThat(ruleWithoutB(withReportingNode())).isInstanceOf(Decision.Hold.class);
+    assertThat(ruleWithoutB(withReportingNode().facts("b", FactsBuilder::plannedStop)))
+        .isInstanceOf(Decision.Hold.class);
 
     ClusterBuilder cluster = pair().withStandby("c").pendingRule(1, "b").activate().reenrolled("c");
     assertThat(ruleWithoutB(cluster.sees("c", new ObservedServer.Absent())))
@@ -120,6 +136,37 @@ final class UnequalNodesTest {
 
   private static boolean suspendsDelayOfC(ClusterBuilder cluster) {
     return NodeGoals.of(cluster.view(), Texts.node("c")).orElseThrow().suspendsApplyDelay();
+  }
+
+  @Test
+  void aSwitchoverWaitsForAFollowerThatMayStillStart() {
+    ClusterBuilder cluster =
+        aCluster(Policies.standbys(2))
+            .withPrimary("a")
+            .withStandby("b")
+            .withStandby("c")
+            .silent("c", 2000);
+
+    assertThat(SwitchoverPreflight.of(cluster.view(), Texts.node("b")))
+        .filteredOn(f -> !f.passed())
+        .isNotEmpty()
+        .noneMatch(
+            f -> SwitchoverPreflight.needsOperator(cluster.view(), Texts.node("b"), f.check()));
+  }
+
+  @Test
+  void aSwitchoverWithoutATargetFollowsDelaysAndTags() {
+    ClusterBuilder cluster =
+        pair()
+            .withStandby("c")
+            .withStandby("d")
+            .sees("b", aStandby().delayed().build())
+            .promotion("c", PromotionPriority.PREFER_NOT);
+
+    assertThat(
+            Texts.nodes("b c d").stream()
+                .sorted(SwitchoverPreflight.bestTargetFirst(cluster.view())))
+        .containsExactlyElementsOf(Texts.nodes("d c b"));
   }
 
   private static ClusterBuilder pair() {

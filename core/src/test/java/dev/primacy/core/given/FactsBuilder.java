@@ -82,7 +82,12 @@ public final class FactsBuilder {
   }
 
   public FactsBuilder shutdown(boolean underWay, int seconds, String heldUpBy) {
-    shutdown = Optional.of(new LocalFacts.Shutdown(underWay, seconds, heldUpBy));
+    shutdown = Optional.of(new LocalFacts.Shutdown(underWay, seconds, heldUpBy, false));
+    return this;
+  }
+
+  public FactsBuilder plannedStop() {
+    shutdown = Optional.of(new LocalFacts.Shutdown(true, 0, "", true));
     return this;
   }
 

@@ -154,15 +154,15 @@ final class SwitchoverHandler {
   }
 
   /**
-   * Returns the first standby by name that passes all checks, if possible one with all logical
-   * slots. If none does, returns the first one that may become ready, to show why.
+   * Returns the best standby that passes all checks. If none does, returns the first one that may
+   * become ready, to show why.
    */
   private NodeId best(ClusterView view, NodeId from) {
     List<NodeId> standbys =
         view.state().nodes().ids().stream().filter(id -> !id.equals(from)).toList();
     return standbys.stream()
         .filter(id -> preflight(view, id).stream().allMatch(SwitchoverPreflight.Finding::passed))
-        .min(Comparator.comparing(id -> SwitchoverPreflight.ofSlots(view, id).isPresent()))
+        .min(SwitchoverPreflight.bestTargetFirst(view))
         .or(() -> standbys.stream().min(Comparator.comparing(id -> isExcluded(view, id))))
         .orElseThrow(() ->
             Refusal.of(
