@@ -65,6 +65,7 @@ public final class LocalCluster implements AutoCloseable {
           SwitchoverCheck.SWITCHOVER_CHECK_TARGET_STREAMS,
           SwitchoverCheck.SWITCHOVER_CHECK_TARGET_REACHED,
           SwitchoverCheck.SWITCHOVER_CHECK_TARGET_HAS_SLOTS,
+          SwitchoverCheck.SWITCHOVER_CHECK_POOLERS_CAN_PAUSE,
           SwitchoverCheck.SWITCHOVER_CHECK_PRIMARY_HEALTHY);
 
   private final Ports.Reservations ports = new Ports.Reservations();

@@ -164,7 +164,7 @@ public final class CandidateRanking {
   }
 
   private boolean mayBePromoted(FailoverCandidate candidate) {
-    return promotion(candidate) != PromotionPriority.MUST_NOT;
+    return view.state().nodes().mayBePromoted(candidate.node());
   }
 
   private PromotionPriority promotion(FailoverCandidate candidate) {

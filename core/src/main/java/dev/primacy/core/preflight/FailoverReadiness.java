@@ -4,7 +4,6 @@ import dev.primacy.core.candidate.CandidateProof;
 import dev.primacy.core.candidate.CandidateRanking;
 import dev.primacy.core.candidate.FailoverCandidate;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Verdict;
@@ -216,7 +215,7 @@ public record FailoverReadiness(
       return Optional.of(
           node.rebuild().isPresent() ? Obstacle.BEING_REBUILT : Obstacle.SERVER_NOT_RUNNING);
     }
-    if (node.settings().promotion() == PromotionPriority.MUST_NOT) {
+    if (!view.state().nodes().mayBePromoted(id)) {
       return Optional.of(Obstacle.PROMOTION_FORBIDDEN);
     }
     if (stream(view, id).isEmpty() && !view.isCascading(id) && view.runningPrimary().isPresent()) {

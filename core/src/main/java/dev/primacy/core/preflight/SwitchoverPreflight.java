@@ -102,8 +102,7 @@ public final class SwitchoverPreflight {
                   .filter(h -> view.isForeign(h.report()))
                   .isPresent()
               || (state.hasUpstreamTag(target) && view.isCascading(target));
-      case TARGET_IS_SYNC_STANDBY ->
-          state.nodes().find(target).filter(n -> !n.settings().acknowledge()).isPresent();
+      case TARGET_IS_SYNC_STANDBY -> !view.canAcknowledge(target);
       case TARGET_CAUGHT_UP, TARGET_REACHED, RULE_SETTLED, POOLERS_CAN_PAUSE, TARGET_HAS_SLOTS ->
           false;
     };

@@ -35,7 +35,8 @@ final class SwitchoverPreflightTest {
     assertThat(missing("b")).isEmpty();
     assertThat(SwitchoverPreflight.of(cluster.view(), Texts.node("b")))
         .extracting(SwitchoverPreflight.Finding::check)
-        .containsExactlyElementsOf(EnumSet.complementOf(EnumSet.of(Check.TARGET_HAS_SLOTS)));
+        .containsExactlyElementsOf(
+            EnumSet.complementOf(EnumSet.of(Check.TARGET_HAS_SLOTS, Check.POOLERS_CAN_PAUSE)));
   }
 
   @Test

@@ -127,7 +127,7 @@ public record AdoptionProgress(ClusterView view) {
         && !state.hasUpstreamTag(id)
         && view.lateReport(id)
             .filter(r ->
-                r.settings().acknowledge() && r.facts().fsync() && isStandbyCloseBehind(r.server()))
+                view.canAcknowledge(id) && !view.isDelayed(id) && isStandbyCloseBehind(r.server()))
             .isPresent();
   }
 

@@ -21,7 +21,6 @@ import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
@@ -272,9 +271,7 @@ final class PreflightWarnings {
   }
 
   private static boolean isExcluded(ClusterView view, NodeId id) {
-    return view.state().nodes().find(id).orElseThrow().settings().promotion()
-            == PromotionPriority.MUST_NOT
-        || view.state().pauses().names(id);
+    return !view.state().nodes().mayBePromoted(id) || view.state().pauses().names(id);
   }
 
   private static ServerInventory inventory(Inspected node) {

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.api.v1.OperationProblemKind;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
+import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.core.TestPorts;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalCluster;
@@ -162,10 +163,10 @@ class PgBouncerIT {
   }
 
   @Test
-  void aMistakeInTheFileCancelsTheSwitchoverAndHoldsNobody() throws IOException, SQLException {
+  void aMistakeInTheFilePreventsTheSwitchoverAndHoldsNobody() throws IOException, SQLException {
     try (Connection client = connect("shop")) {
       Files.writeString(directory.resolve("orders.ini"), "* =\n", StandardOpenOption.APPEND);
-      assertThat(switchOver().getOutcome()).isEqualTo(Outcome.OUTCOME_ABORTED);
+      awaitRefusal();
       write(client);
       assertThat(said()).contains("orders.ini:4");
     }
@@ -187,7 +188,7 @@ class PgBouncerIT {
                     said.startsWith("problem") && said.contains("takes shop from " + main)));
     awaitGauge("primacy_poolers_in_trouble", 1);
     try (Connection client = connect("shop")) {
-      assertThat(switchOver().getOutcome()).isEqualTo(Outcome.OUTCOME_ABORTED);
+      awaitRefusal();
       write(client);
     }
 
@@ -200,6 +201,15 @@ class PgBouncerIT {
     adapter = startAdapter();
     await().atMost(RealCluster.SOON).until(() -> said().contains("PgBouncer leads to"));
     awaitGauge("primacy_poolers_in_trouble", 0);
+  }
+
+  private void awaitRefusal() {
+    await()
+        .atMost(RealCluster.SOON)
+        .untilAsserted(() ->
+            assertThat(
+                    cluster.wouldSwitchover(CLUSTER.testbed().standby(_ -> true)).getFindingsList())
+                .anyMatch(f -> f.getCheck() == SwitchoverCheck.SWITCHOVER_CHECK_POOLERS_CAN_PAUSE));
   }
 
   private void awaitGauge(String series, int value) {
