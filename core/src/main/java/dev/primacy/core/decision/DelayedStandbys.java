@@ -1,10 +1,14 @@
 package dev.primacy.core.decision;
 
+import dev.primacy.core.candidate.CandidateProof;
+import dev.primacy.core.candidate.CandidateRanking;
+import dev.primacy.core.candidate.FailoverCandidate;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Timeline;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Decides when a standby must replay in spite of its {@code recovery_min_apply_delay}. PostgreSQL
@@ -12,7 +16,7 @@ import java.util.List;
  * all that it has.
  *
  * <p>The standby then no longer shows the past, so this is the last resort. The tag {@code
- * acknowledge: false} rules it out (decision 0042).
+ * acknowledge: false} rules it out, unless the standby itself must become primary (decision 0042).
  */
 final class DelayedStandbys {
   private DelayedStandbys() {}
@@ -51,6 +55,17 @@ final class DelayedStandbys {
         epochs.stream().flatMap(e -> e.rules().stream()).anyMatch(r -> r.rule().names(id));
     // A former primary has no past to keep.
     return epochs.stream().anyMatch(e -> e.primary().equals(id))
-        || ((isNamed || view.canAcknowledge(id)) && view.operationLasts(view.times().stuck()));
+        || ((isNamed || view.canAcknowledge(id) || isLastResort(view, id))
+            && view.operationLasts(view.times().stuck()));
+  }
+
+  /** Whether the failover would promote this standby, which ends its delay anyway. */
+  private static boolean isLastResort(ClusterView view, NodeId id) {
+    List<FailoverCandidate> potential = FailoverCandidate.potential(view);
+    return new CandidateProof(view, potential).completeness().isPresent()
+        && new CandidateRanking(view, potential, Optional.empty())
+            .best()
+            .filter(best -> best.node().equals(id))
+            .isPresent();
   }
 }

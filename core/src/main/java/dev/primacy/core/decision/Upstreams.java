@@ -75,7 +75,8 @@ public record Upstreams(ClusterView view) {
     ZonePromise zones = new ZonePromise(view.state());
     boolean inRightZone = zones.allows(last.primary(), id);
     boolean weakened =
-        (last.newestRule().rule().required() < required && zones.allowsNow(last.primary(), id)) || (inRightZone && zones.hasFallenBack());
+        (last.newestRule().rule().required() < required && zones.allowsNow(last.primary(), id))
+            || (inRightZone && zones.hasFallenBack());
     return view.canAcknowledge(id)
         && (inRightZone || zones.mayFallBack())
         && (waits

@@ -134,6 +134,21 @@ final class UnequalNodesTest {
     assertThat(suspendsDelayOfC(cluster.given(v -> v.operationMillis(10_000)))).isTrue();
   }
 
+  @Test
+  void aRestartedDelayedStandbyReplaysIfNoOtherNodeMayBePromoted() {
+    ClusterBuilder cluster =
+        pair().withNode("c", aStandby().delayed().unsettled().build()).neverAcknowledges("c");
+    cluster
+        .begin()
+        .unheard("a")
+        .candidate("b", "1:100")
+        .promised("c")
+        .given(v -> v.operationMillis(10_000));
+
+    assertThat(suspendsDelayOfC(cluster)).isFalse();
+    assertThat(suspendsDelayOfC(cluster.promotion("b", PromotionPriority.MUST_NOT))).isTrue();
+  }
+
   private static boolean suspendsDelayOfC(ClusterBuilder cluster) {
     return NodeGoals.of(cluster.view(), Texts.node("c")).orElseThrow().suspendsApplyDelay();
   }

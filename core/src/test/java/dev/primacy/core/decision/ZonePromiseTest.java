@@ -115,15 +115,16 @@ final class ZonePromiseTest {
     assertThat(failOver(cluster(zones, keys), ends)).as(why).isEqualTo(rule);
   }
 
-  @Test void aCascadeInThePrimarysZoneStaysWhileNoRuleCouldNameIt() {
-ClusterBuilder cluster = cluster("x y x", ON + " standbys=2 fallback=30s");
-cluster.settings("c", s -> s.withUpstream(Optional.of(Texts.node("b"))));
-cluster.pendingRule(1, "b").activate().given(v -> v.operationMillis(60_000).shortFor(0));
+  @Test
+  void aCascadeInThePrimarysZoneStaysWhileNoRuleCouldNameIt() {
+    ClusterBuilder cluster = cluster("x y x", ON + " standbys=2 fallback=30s");
+    cluster.settings("c", s -> s.withUpstream(Optional.of(Texts.node("b"))));
+    cluster.pendingRule(1, "b").activate().given(v -> v.operationMillis(60_000).shortFor(0));
 
-assertThat(new Upstreams(cluster.view()).isNeededForCommits(Texts.node("c"))).isFalse();
-}
+    assertThat(new Upstreams(cluster.view()).isNeededForCommits(Texts.node("c"))).isFalse();
+  }
 
-@Test
+  @Test
   void theLogSaysWhenThePromiseEndsAndWhenItReturns() {
     List<LogLine> log = new ArrayList<>();
     ClusterEvents events =

@@ -156,12 +156,19 @@ public final class Simulation {
     }
     PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
     DurabilityRule rule = primaryEpoch.newestRule().rule();
-    List<NodeId> named =
+    // A delayed standby stays in the rule under remote_apply until another one can replace it.
+    boolean areTooFew =
         new ZonePromise(state)
-            .firstStandbys(
-                primaryEpoch.primary(),
-                standbys.stream().filter(outages::canAcknowledge).toList(),
-                _ -> true);
+                .allowed(primaryEpoch.primary(), standbys).stream()
+                    .filter(outages::canAcknowledge)
+                    .count()
+            < rule.required();
+    List<NodeId> able =
+        standbys.stream()
+            .filter(n -> outages.canAcknowledge(n) || (areTooFew && rule.names(n)))
+            .toList();
+    List<NodeId> named =
+        new ZonePromise(state).firstStandbys(primaryEpoch.primary(), able, _ -> true);
     int required = Math.min(state.policy().required(), named.size());
     List<NodeId> untagged = named.stream().filter(n -> !state.hasUpstreamTag(n)).toList();
     boolean needsTagged = untagged.size() < required;
