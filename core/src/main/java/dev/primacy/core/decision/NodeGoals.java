@@ -321,7 +321,8 @@ public final class NodeGoals {
    */
   private static boolean isReinstatementOverdue(ClusterView view, ChoosingPrimary begun) {
     return PrimaryChoiceResult.promisedPrimary(view, begun).isPresent()
-        && view.operationLasts(view.times().grace());
+        && view.operationLasts(view.times().grace())
+&& PrimaryChoiceResult.of(view, begun, FailoverCandidate.of(view, begun)).choice().filter(c -> c.origin() == PrimaryEpoch.Origin.REINSTATED).isEmpty();
   }
 
   /**
