@@ -136,7 +136,7 @@ public final class Failover {
     }
 
     boolean alone = choice.followers().size() < choice.required();
-    if ((alone || losesKnownWal(view, choice)) && isWorthWaiting(view, begun, choice)) {
+    if ((alone && isWorthWaiting(view, begun, choice)) || awaitsKnownWal(view, begun, choice)) {
       return new Hold(NoActionReason.WAITING_FOR_OLD_PRIMARY);
     }
     if (isPreferredExpected(view, begun, choice)) {
@@ -149,10 +149,10 @@ public final class Failover {
   }
 
   /** A limit on the lag is no reason to discard WAL that another node will offer in a moment. */
-  private static boolean losesKnownWal(ClusterView view, PrimaryChoice choice) {
+  static boolean awaitsKnownWal(ClusterView view, ChoosingPrimary begun, PrimaryChoice choice) {
     return view.state().policy().lossInForce().limitsOnlyLag()
         && choice.completeness().stream()
-            .anyMatch(c -> c instanceof Completeness.FloorHeld held && held.distanceBytes() > 0);
+            .anyMatch(c -> c instanceof Completeness.FloorHeld held && held.distanceBytes() > 0) && !view.operationLasts(view.times().forKnownWal()) && isWorthWaiting(view, begun, choice);
   }
 
   /**

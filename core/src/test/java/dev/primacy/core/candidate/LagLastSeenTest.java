@@ -3,6 +3,8 @@ package dev.primacy.core.candidate;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.decision.NodeGoals;
 import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.decision.Decision;
@@ -94,9 +96,31 @@ final class LagLastSeenTest {
     cluster.candidate("b", "1:100").candidate("c", "1:100").given(v -> v.sampled("1:110"));
     assertThat(Failover.decide(cluster.view()))
         .isEqualTo(new Decision.Hold(NoActionReason.WAITING_FOR_OLD_PRIMARY));
-    cluster.candidate("c", "1:110");
+    assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Detached());
+cluster.candidate("c", "1:110");
     assertThat(Failover.decide(cluster.view())).isInstanceOf(Decision.Commit.class);
   }
+
+@Test
+void aLongCrashRecoveryIsGivenUpIfTheLossIsWithinTheLimit() {
+cluster.begin().promised("a").memory("a", m -> m.goal(new Goal.Detached())).sees("a", new ObservedServer.Unresponsive("starting up"));
+cluster.candidate("b", "1:100").candidate("c", "1:100").given(v -> v.sampled("1:150").operationMillis(9_999));
+assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Detached());
+cluster.given(v -> v.sampled("1:151").operationMillis(10_000));
+assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Detached());
+cluster.given(v -> v.sampled("1:150"));
+assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Stopped());
+
+cluster.sees("a", new ObservedServer.Down(true));
+assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Stopped());
+cluster.sees("a", new ObservedServer.Down(false));
+assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Stopped());
+assertThat(Failover.decide(cluster.view())).isInstanceOf(Decision.Commit.class);
+}
+
+private Goal goalOfOldPrimary() {
+return NodeGoals.of(cluster.view(), Texts.node("a")).orElseThrow();
+}
 
   private ClusterBuilder loseHost(String primary) {
     return cluster.begin().silent(primary, 60_000).given(v -> v.leaseEndsIn(primary, 0));
