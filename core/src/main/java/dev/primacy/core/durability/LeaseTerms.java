@@ -25,8 +25,7 @@ public record LeaseTerms(
   /** The time for an election of the managers and for one renewal. */
   private static final Duration TO_RENEW = Duration.ofMillis(2800);
 
-  /** A failover waits for an extension after its delay, so this must not grow with the delay. */
-  private static final Duration LONGEST_EXTENSION = Duration.ofSeconds(5);
+  private static final Duration SHORTEST_EXTENSION = Duration.ofSeconds(5);
 
   public static final LeaseTerms DEFAULT =
       new LeaseTerms(Duration.ofSeconds(5), Duration.ofMillis(500));
@@ -56,10 +55,10 @@ public record LeaseTerms(
     return Duration.ofNanos(length.toNanos() / RENEWALS);
   }
 
-  /** How long a lease of this length lasts at least, after all other nodes were seen to follow. */
+  /** How long a lease of this length lasts at least, after all other nodes were seen to follow. A failover waits for an extension after its delay. So a long lease is extended only by what {@link #forDelay} has added to the delay. */
   public static Duration extensionOf(Duration length) {
-    return length.compareTo(LONGEST_EXTENSION) < 0 ? length : LONGEST_EXTENSION;
-  }
+    return length.compareTo(SHORTEST_EXTENSION) < 0 ? length : Collections.max(List.of(SHORTEST_EXTENSION, renewalOf(length).plus(TO_RENEW)));
+}
 
   /** How long the managers wait after a node has detached, and so prevents further extensions. */
   public Duration afterDetach() {

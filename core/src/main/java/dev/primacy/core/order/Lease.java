@@ -38,7 +38,7 @@ public record Lease(long agent, MonoTime asked, Duration length) {
   /** Returns the lease after all other nodes have answered a question from {@code since}. */
   public Lease extended(long byAgent, MonoTime since) {
     MonoTime start = since.plus(LeaseTerms.extensionOf(length).minus(length));
-    return asked.isBefore(start) ? new Lease(byAgent, start, length) : this;
+    return new Lease(byAgent, asked.isBefore(start) ? start : asked, length);
   }
 
   public MonoTime end() {

@@ -9,6 +9,8 @@ import static dev.primacy.core.node.SteppedAgent.remembering;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import java.util.List;
+import org.junit.jupiter.params.provider.CsvSource;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
@@ -224,11 +226,11 @@ final class LeaseTest {
   }
 
   @Test
-  void aLongLeaseIsExtendedByFiveSecondsAndNeverShortened() {
+  void aLongLeaseIsExtendedByWhatExceedsTheDelayAndNeverShortened() {
     Lease lease = new Lease(1, new MonoTime(0), Duration.ofSeconds(41));
-    assertThat(lease.extended(1, lease.end().minusMillis(6000))).isEqualTo(lease);
+    assertThat(lease.extended(1, lease.end().minusMillis(12_000))).isEqualTo(lease);
     assertThat(lease.extended(1, lease.end().minusMillis(1000)).end())
-        .isEqualTo(lease.end().plus(Duration.ofSeconds(4)));
+        .isEqualTo(lease.end().plus(Duration.ofSeconds(10)));
   }
 
   @Test
@@ -240,7 +242,23 @@ final class LeaseTest {
     assertThat(agent.afterMillis(1).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
   }
 
-  @Test
+  @ParameterizedTest
+@CsvSource({"20000, 21000", "40000, 11000", "60000, 11000"})
+void aStartingAgentKeepsTheRestOfALongLeaseOrGetsOneExtension(long startsAfter, long left) {
+Goal goal = new Goal.BePrimary(LEAD.epoch(), LEAD.origin(), LEAD.timeline(), LEAD.from(), LEAD.number(), LEAD.rule(), LEAD.decision(), Optional.of(Duration.ofSeconds(41)), Optional.empty(), Optional.empty(), false, List.of(), List.of());
+SteppedAgent agent = agent(remembering(goal)).leased(0, 41_000).afterMillis(startsAfter).restarted().begun();
+assertThat(agent.step(ASYNC_PRIMARY)).startsWith("rests");
+assertThat(agent.afterMillis(left - 1).step(ASYNC_PRIMARY)).startsWith("rests");
+assertThat(agent.afterMillis(1).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
+}
+
+@Test
+void aConfirmationGivesTheNextAgentTimeToStartEvenIfItAddsNoTime() {
+Lease lease = new Lease(1, new MonoTime(0), Duration.ofSeconds(41));
+assertThat(lease.asInherited().extended(1, lease.asked())).isEqualTo(lease);
+}
+
+@Test
   void theTimeToStartLetsNoServerBeginToAcknowledgeAlone() {
     SteppedAgent agent =
         agent(remembering(LEAD)).leased(0, 5000).afterMillis(60_000).restarted().begun();
