@@ -81,17 +81,26 @@ public record PrimaryChoiceResult(
   }
 
   /** Whether the present candidates have enough WAL, a node to promote, and its standbys. */
-public static boolean couldServeOnceFenced(ClusterView view, ChoosingPrimary begun) {
-List<FailoverCandidate> all = withCatchingUp(view, begun, notPassedOver(view, begun, FailoverCandidate.of(view, begun)));
-return !all.isEmpty() && new CandidateProof(view, all).completeness().isPresent()
-&& rank(view, begun, all).best().map(best -> followers(view, best, all).size()).filter(count -> count >= required(view.state(), begun.isPlanned(), count)).isPresent();
-}
+  public static boolean couldServeOnceFenced(ClusterView view, ChoosingPrimary begun) {
+    List<FailoverCandidate> all =
+        withCatchingUp(view, begun, notPassedOver(view, begun, FailoverCandidate.of(view, begun)));
+    return !all.isEmpty()
+        && new CandidateProof(view, all).completeness().isPresent()
+        && rank(view, begun, all)
+            .best()
+            .map(best -> followers(view, best, all).size())
+            .filter(count -> count >= required(view.state(), begun.isPlanned(), count))
+            .isPresent();
+  }
 
-private static List<FailoverCandidate> withCatchingUp(ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> detached) {
-return Stream.concat(detached.stream(), FailoverCandidate.catchingUp(view, begun).stream()).distinct().toList();
-}
+  private static List<FailoverCandidate> withCatchingUp(
+      ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> detached) {
+    return Stream.concat(detached.stream(), FailoverCandidate.catchingUp(view, begun).stream())
+        .distinct()
+        .toList();
+  }
 
-private static List<FailoverCandidate> notPassedOver(
+  private static List<FailoverCandidate> notPassedOver(
       ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> all) {
     return all.stream()
         .filter(c -> !UnfollowedPrimary.isPassedOver(view, begun, c.node()))
@@ -183,8 +192,7 @@ private static List<FailoverCandidate> notPassedOver(
 
   private static PrimaryChoiceResult promote(
       ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> detached) {
-    List<FailoverCandidate> all =
-        withCatchingUp(view, begun, detached);
+    List<FailoverCandidate> all = withCatchingUp(view, begun, detached);
     if (all.isEmpty()) {
       return waiting(NoActionReason.WAITING_FOR_CANDIDATES);
     }

@@ -132,11 +132,11 @@ public record Policy(
     }
 
     /** How long a failover waits for WAL that the limit on the lag allows it to lose. */
-public Duration forKnownWal() {
-return longer(silent, shorter(stuck, DEFAULT.stuck));
-}
+    public Duration forKnownWal() {
+      return longer(silent, shorter(stuck, DEFAULT.stuck));
+    }
 
-/** Returns these limits for slow hosts: {@code silent} is longer, but at most {@code stuck}. */
+    /** Returns these limits for slow hosts: {@code silent} is longer, but at most {@code stuck}. */
     public Times tolerating(Duration silence) {
       Duration limited = silence.compareTo(stuck) < 0 ? silence : stuck;
       return limited.compareTo(silent) > 0

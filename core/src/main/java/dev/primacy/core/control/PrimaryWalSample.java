@@ -22,7 +22,8 @@ import java.util.SortedMap;
  * of a failover is counted from there (I6). A primary that was not seen for a while before its end
  * may have written more.
  *
- * @param recent the samples of about the last second up to this one, and the one before them, oldest first
+ * @param recent the samples of about the last second up to this one, and the one before them,
+ *     oldest first
  * @param agent the agent process that reported it
  * @param clockOffset the manager's clock minus that agent's, as of the report that was the least
  *     time under way. So a report that arrives late is not taken for a recent one
@@ -49,8 +50,8 @@ record PrimaryWalSample(
   // A paused virtual machine loses time. This part of the time makes up for it.
   private static final int DRIFT = 100;
 
-// A stall or a restart of the agent leaves a gap. After a longer one, real lag could hide in it.
-private static final Duration LONGEST_GAP = Duration.ofSeconds(10);
+  // A stall or a restart of the agent leaves a gap. After a longer one, real lag could hide in it.
+  private static final Duration LONGEST_GAP = Duration.ofSeconds(10);
 
   /** Returns the newest sample after a report; empty if the WAL end can no longer be known. */
   static Optional<PrimaryWalSample> after(
@@ -111,12 +112,13 @@ private static final Duration LONGEST_GAP = Duration.ofSeconds(10);
             .orElse(clockOffset);
     MonoTime at = new MonoTime(report.asked().nanos() + least);
     List<Point> recent = new ArrayList<>();
-    before.filter(s -> s.epoch.equals(primaryEpoch.epoch()))
+    before
+        .filter(s -> s.epoch.equals(primaryEpoch.epoch()))
         .ifPresent(s -> recent.addAll(s.recent));
     recent.removeIf(p -> !p.at().isBefore(at) || at.since(p.at()).compareTo(LONGEST_GAP) > 0);
-while (recent.size() > 1 && at.since(recent.get(1).at()).compareTo(times.current()) > 0) {
-recent.removeFirst();
-}
+    while (recent.size() > 1 && at.since(recent.get(1).at()).compareTo(times.current()) > 0) {
+      recent.removeFirst();
+    }
     recent.add(new Point(at, end.lsn()));
     return new PrimaryWalSample(
         primaryEpoch.epoch(),

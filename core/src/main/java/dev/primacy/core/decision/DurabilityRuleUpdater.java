@@ -78,8 +78,11 @@ final class DurabilityRuleUpdater {
     LoggedDurabilityRule newest = primaryEpoch.newestRule();
     DurabilityRule wanted = wanted(newest.rule());
     Optional<LeaseTerms> lease = view.state().policy().leaseFor(wanted);
+    // To rely on a watchdog triples the wait, so the policy must ask for that.
     Optional<Duration> armed =
-        view.report(primaryEpoch.primary()).flatMap(r -> r.facts().watchdog());
+        view.report(primaryEpoch.primary())
+            .flatMap(r -> r.facts().watchdog())
+            .filter(_ -> lease.filter(LeaseTerms::needsWatchdog).isPresent());
     boolean hasWantedLease = lease.map(l -> l.backedBy(armed)).equals(newest.lease());
     boolean lacksOnlyWatchdog = !hasWantedLease && lease.equals(newest.lease());
     boolean needsNewRule = !wanted.equals(newest.rule()) || !(hasWantedLease || lacksOnlyWatchdog);

@@ -152,7 +152,9 @@ public final class Failover {
   static boolean awaitsKnownWal(ClusterView view, ChoosingPrimary begun, PrimaryChoice choice) {
     return view.state().policy().lossInForce().limitsOnlyLag()
         && choice.completeness().stream()
-            .anyMatch(c -> c instanceof Completeness.FloorHeld held && held.distanceBytes() > 0) && !view.operationLasts(view.times().forKnownWal()) && isWorthWaiting(view, begun, choice);
+            .anyMatch(c -> c instanceof Completeness.FloorHeld held && held.distanceBytes() > 0)
+        && !view.operationLasts(view.times().forKnownWal())
+        && isWorthWaiting(view, begun, choice);
   }
 
   /**

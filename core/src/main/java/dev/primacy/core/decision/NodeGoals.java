@@ -255,14 +255,17 @@ public final class NodeGoals {
           new Goal.PromiseOnly();
       // It was started because it is needed, and recovers. That may take long after a crash.
       case ObservedServer.Unresponsive _
-          when !isPassedOver && !isRecoveryOverdue(view, begun)
+          when !isPassedOver
+              && !isRecoveryOverdue(view, begun)
               && (report.memory().goal() instanceof Goal.Detached
                   || report.memory().goal() instanceof Goal.CatchUp)
               && report.obeys(view.state().epoch(), begun.index()) ->
           new Goal.Detached();
       case ObservedServer.Primary _, ObservedServer.Unresponsive _ -> new Goal.Stopped();
       case ObservedServer.Down _ ->
-          !isPassedOver && !isRecoveryOverdue(view, begun) && isNeeded(view, begun) ? new Goal.Detached() : new Goal.Stopped();
+          !isPassedOver && !isRecoveryOverdue(view, begun) && isNeeded(view, begun)
+              ? new Goal.Detached()
+              : new Goal.Stopped();
       case ObservedServer.Standby _, ObservedServer.Absent _, ObservedServer.Unusable _ ->
           new Goal.Detached();
     };
@@ -322,7 +325,10 @@ public final class NodeGoals {
   private static boolean isReinstatementOverdue(ClusterView view, ChoosingPrimary begun) {
     return PrimaryChoiceResult.promisedPrimary(view, begun).isPresent()
         && view.operationLasts(view.times().grace())
-&& PrimaryChoiceResult.of(view, begun, FailoverCandidate.of(view, begun)).choice().filter(c -> c.origin() == PrimaryEpoch.Origin.REINSTATED).isEmpty();
+        && PrimaryChoiceResult.of(view, begun, FailoverCandidate.of(view, begun))
+            .choice()
+            .filter(c -> c.origin() == PrimaryEpoch.Origin.REINSTATED)
+            .isEmpty();
   }
 
   /**
@@ -339,7 +345,12 @@ public final class NodeGoals {
     if (result.reason() == NoActionReason.CATCHING_UP) {
       return view.operationLasts(view.times().grace());
     }
-    boolean enough = result.choice().filter(c -> c.followers().size() >= c.required() && !Failover.awaitsKnownWal(view, begun, c)).isPresent();
+    boolean enough =
+        result
+            .choice()
+            .filter(c ->
+                c.followers().size() >= c.required() && !Failover.awaitsKnownWal(view, begun, c))
+            .isPresent();
     boolean othersAreCandidates =
         view.state().nodes().ids().stream()
             .filter(n -> !n.equals(view.state().primaryEpochs().getLast().primary()))
@@ -351,22 +362,28 @@ public final class NodeGoals {
   }
 
   private static boolean isOldPrimaryPreferred(ClusterView view, ChoosingPrimary begun) {
-return begun.preferred().or(() -> FailoverDelay.restarting(view, begun)).filter(view.state().primaryEpochs().getLast().primary()::equals).isPresent();
-}
+    return begun
+        .preferred()
+        .or(() -> FailoverDelay.restarting(view, begun))
+        .filter(view.state().primaryEpochs().getLast().primary()::equals)
+        .isPresent();
+  }
 
-/**
- * Whether to give up the crash recovery of the old primary, because a standby is within the limit on the lag. A server that does not answer yet is not fenced, so it must stop again. If even that brings no choice, it gets another start.
- */
-private static boolean isRecoveryOverdue(ClusterView view, ChoosingPrimary begun) {
-return view.state().policy().lossInForce().limitsOnlyLag()
-&& view.state().primaryEpochs().getLast().mayBeAsync()
-&& view.operationLasts(view.times().forKnownWal())
-&& !view.operationLasts(view.times().patience())
-&& !isOldPrimaryPreferred(view, begun)
-&& PrimaryChoiceResult.couldServeOnceFenced(view, begun);
-}
+  /**
+   * Whether to give up the crash recovery of the old primary, because a standby is within the limit
+   * on the lag. A server that does not answer yet is not fenced, so it must stop again. If even
+   * that brings no choice, it gets another start.
+   */
+  private static boolean isRecoveryOverdue(ClusterView view, ChoosingPrimary begun) {
+    return view.state().policy().lossInForce().limitsOnlyLag()
+        && view.state().primaryEpochs().getLast().mayBeAsync()
+        && view.operationLasts(view.times().forKnownWal())
+        && !view.operationLasts(view.times().patience())
+        && !isOldPrimaryPreferred(view, begun)
+        && PrimaryChoiceResult.couldServeOnceFenced(view, begun);
+  }
 
-private static boolean isCandidate(ClusterView view, ChoosingPrimary begun, AgentReport report) {
+  private static boolean isCandidate(ClusterView view, ChoosingPrimary begun, AgentReport report) {
     return report.obeys(view.state().epoch(), begun.index())
         && report.server() instanceof ObservedServer.Standby s
         && s.isDetached()

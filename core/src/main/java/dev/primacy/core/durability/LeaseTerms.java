@@ -55,10 +55,16 @@ public record LeaseTerms(
     return Duration.ofNanos(length.toNanos() / RENEWALS);
   }
 
-  /** How long a lease of this length lasts at least, after all other nodes were seen to follow. A failover waits for an extension after its delay. So a long lease is extended only by what {@link #forDelay} has added to the delay. */
+  /**
+   * How long a lease of this length lasts at least, after all other nodes were seen to follow. A
+   * failover waits for an extension after its delay. So a long lease is extended only by what
+   * {@link #forDelay} has added to the delay.
+   */
   public static Duration extensionOf(Duration length) {
-    return length.compareTo(SHORTEST_EXTENSION) < 0 ? length : Collections.max(List.of(SHORTEST_EXTENSION, renewalOf(length).plus(TO_RENEW)));
-}
+    return length.compareTo(SHORTEST_EXTENSION) < 0
+        ? length
+        : Collections.max(List.of(SHORTEST_EXTENSION, renewalOf(length).plus(TO_RENEW)));
+  }
 
   /** How long the managers wait after a node has detached, and so prevents further extensions. */
   public Duration afterDetach() {

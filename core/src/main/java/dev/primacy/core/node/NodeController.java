@@ -144,8 +144,8 @@ public final class NodeController {
   }
 
   /**
-   * Gives a new process at least the length of one extension to have the lease renewed. The server has run
-   * without an agent until now, and a slow start is no reason to stop it.
+   * Gives a new process at least the length of one extension to have the lease renewed. The server
+   * has run without an agent until now, and a slow start is no reason to stop it.
    *
    * <p>Where the managers rely on a watchdog, the lease must end on time even without an agent.
    */
@@ -162,7 +162,8 @@ public final class NodeController {
     lease =
         primaryGoal()
             .flatMap(Goal.BePrimary::lease)
-            .flatMap(length -> lease.map(held -> held.atMost(length))).map(held -> held.extended(agentIncarnation, now).asInherited());
+            .flatMap(length -> lease.map(held -> held.atMost(length)))
+            .map(held -> held.extended(agentIncarnation, now).asInherited());
   }
 
   /** Returns the question to the other nodes, if no manager has renewed the lease in time. */

@@ -3,12 +3,11 @@ package dev.primacy.core.candidate;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.order.Goal;
-import dev.primacy.core.decision.NodeGoals;
 import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.decision.Decision;
 import dev.primacy.core.decision.Failover;
+import dev.primacy.core.decision.NodeGoals;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.evidence.Completeness.FloorHeld;
 import dev.primacy.core.given.ClusterBuilder;
@@ -17,6 +16,7 @@ import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
@@ -97,30 +97,37 @@ final class LagLastSeenTest {
     assertThat(Failover.decide(cluster.view()))
         .isEqualTo(new Decision.Hold(NoActionReason.WAITING_FOR_OLD_PRIMARY));
     assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Detached());
-cluster.candidate("c", "1:110");
+    cluster.candidate("c", "1:110");
     assertThat(Failover.decide(cluster.view())).isInstanceOf(Decision.Commit.class);
   }
 
-@Test
-void aLongCrashRecoveryIsGivenUpIfTheLossIsWithinTheLimit() {
-cluster.begin().promised("a").memory("a", m -> m.goal(new Goal.Detached())).sees("a", new ObservedServer.Unresponsive("starting up"));
-cluster.candidate("b", "1:100").candidate("c", "1:100").given(v -> v.sampled("1:150").operationMillis(9_999));
-assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Detached());
-cluster.given(v -> v.sampled("1:151").operationMillis(10_000));
-assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Detached());
-cluster.given(v -> v.sampled("1:150"));
-assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Stopped());
+  @Test
+  void aLongCrashRecoveryIsGivenUpIfTheLossIsWithinTheLimit() {
+    cluster
+        .begin()
+        .promised("a")
+        .memory("a", m -> m.goal(new Goal.Detached()))
+        .sees("a", new ObservedServer.Unresponsive("starting up"));
+    cluster
+        .candidate("b", "1:100")
+        .candidate("c", "1:100")
+        .given(v -> v.sampled("1:150").operationMillis(9_999));
+    assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Detached());
+    cluster.given(v -> v.sampled("1:151").operationMillis(10_000));
+    assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Detached());
+    cluster.given(v -> v.sampled("1:150"));
+    assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Stopped());
 
-cluster.sees("a", new ObservedServer.Down(true));
-assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Stopped());
-cluster.sees("a", new ObservedServer.Down(false));
-assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Stopped());
-assertThat(Failover.decide(cluster.view())).isInstanceOf(Decision.Commit.class);
-}
+    cluster.sees("a", new ObservedServer.Down(true));
+    assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Stopped());
+    cluster.sees("a", new ObservedServer.Down(false));
+    assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Stopped());
+    assertThat(Failover.decide(cluster.view())).isInstanceOf(Decision.Commit.class);
+  }
 
-private Goal goalOfOldPrimary() {
-return NodeGoals.of(cluster.view(), Texts.node("a")).orElseThrow();
-}
+  private Goal goalOfOldPrimary() {
+    return NodeGoals.of(cluster.view(), Texts.node("a")).orElseThrow();
+  }
 
   private ClusterBuilder loseHost(String primary) {
     return cluster.begin().silent(primary, 60_000).given(v -> v.leaseEndsIn(primary, 0));

@@ -4,11 +4,11 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.time.MonoTime;
 import java.util.List;
 import java.util.Map;
@@ -165,22 +165,25 @@ final class SamplesTest {
       reportMadeEarlier((5 - step) * 500_000_000L);
     }
     assertThat(controller.view(now).inFlightBytes()).isEqualTo(300);
-}
+  }
 
-@Test
-void walIsInFlightAfterAShortStallOrARestartOfTheAgentToo() {
-assertThat(inFlightAfter(0, 1, "1:100")).isZero();
-assertThat(inFlightAfter(3, 1, "1:300")).isEqualTo(200);
-assertThat(inFlightAfter(10, 2, "1:600")).isEqualTo(300);
-assertThat(inFlightAfter(11, 2, "1:900")).isZero();
-}
+  @Test
+  void walIsInFlightAfterAShortStallOrARestartOfTheAgentToo() {
+    assertThat(inFlightAfter(0, 1, "1:100")).isZero();
+    assertThat(inFlightAfter(3, 1, "1:300")).isEqualTo(200);
+    assertThat(inFlightAfter(10, 2, "1:600")).isEqualTo(300);
+    assertThat(inFlightAfter(11, 2, "1:900")).isZero();
+  }
 
-private long inFlightAfter(long seconds, long agent, String end) {
-now = new MonoTime(now.nanos() + seconds * 1_000_000_000L);
-AgentReport r = cluster.sees("a", aPrimary().at(end).build()).observationsByNode().report("a");
-on(new ControllerInput.Reported(new AgentReport(r.node(), r.settings(), new Incarnation(agent, 1), r.memory(), r.facts(), now)));
-return controller.view(now).inFlightBytes();
-}
+  private long inFlightAfter(long seconds, long agent, String end) {
+    now = new MonoTime(now.nanos() + seconds * 1_000_000_000L);
+    AgentReport r = cluster.sees("a", aPrimary().at(end).build()).observationsByNode().report("a");
+    on(
+        new ControllerInput.Reported(
+            new AgentReport(
+                r.node(), r.settings(), new Incarnation(agent, 1), r.memory(), r.facts(), now)));
+    return controller.view(now).inFlightBytes();
+  }
 
   private void crash() {
     cluster.sees("a", new ObservedServer.Down(false));

@@ -96,11 +96,18 @@ final class NodeGoalsTest {
             "a:Stopped b:Detached c:Detached"),
         arguments(
             "it promised late, and is about to be reinstated",
-trio().begin().candidate("b", "1:100").promised("a").memory("a", m -> m.goal(new Goal.PromiseOnly())).given(v -> v.operationMillis(10_000)),
-"a:PromiseOnly b:Detached c:Detached"),
-arguments("it promised, and is not reinstated: it stands in the way",
             trio()
-                .begin().candidate("b", "1:200")
+                .begin()
+                .candidate("b", "1:100")
+                .promised("a")
+                .memory("a", m -> m.goal(new Goal.PromiseOnly()))
+                .given(v -> v.operationMillis(10_000)),
+            "a:PromiseOnly b:Detached c:Detached"),
+        arguments(
+            "it promised, and is not reinstated: it stands in the way",
+            trio()
+                .begin()
+                .candidate("b", "1:200")
                 .promised("a")
                 .memory("a", m -> m.goal(new Goal.PromiseOnly()))
                 .given(v -> v.operationMillis(2_000)),

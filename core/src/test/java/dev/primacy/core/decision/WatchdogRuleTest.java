@@ -79,6 +79,18 @@ final class WatchdogRuleTest {
   }
 
   @Test
+  void aPolicyThatAcceptsTheLeaseAloneDoesNotWaitForAWatchdog() {
+    ClusterBuilder plain =
+        aCluster(Policy.ASYNC.withLease(LeaseTerms.DEFAULT))
+            .withPrimary("a")
+            .withStandby("b")
+            .facts("a", f -> f.watchdog(ARMED));
+
+    assertThat(DurabilityRuleUpdater.decide(plain.view())).isInstanceOf(Decision.Hold.class);
+    assertThat(plain.state().isBackedByWatchdog(A)).isFalse();
+  }
+
+  @Test
   void aReportAloneMakesItNoFence() {
     reports(ARMED);
     assertThat(afterTheLease().reason()).isEqualTo(NoActionReason.OLD_PRIMARY_NOT_FENCED);

@@ -9,8 +9,6 @@ import static dev.primacy.core.node.SteppedAgent.remembering;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import java.util.List;
-import org.junit.jupiter.params.provider.CsvSource;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
@@ -19,11 +17,13 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.SteppedAgent;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests an agent whose server acknowledges commits alone, in epoch 2, under leases of 5 s. */
@@ -243,22 +243,37 @@ final class LeaseTest {
   }
 
   @ParameterizedTest
-@CsvSource({"20000, 21000", "40000, 11000", "60000, 11000"})
-void aStartingAgentKeepsTheRestOfALongLeaseOrGetsOneExtension(long startsAfter, long left) {
-Goal goal = new Goal.BePrimary(LEAD.epoch(), LEAD.origin(), LEAD.timeline(), LEAD.from(), LEAD.number(), LEAD.rule(), LEAD.decision(), Optional.of(Duration.ofSeconds(41)), Optional.empty(), Optional.empty(), false, List.of(), List.of());
-SteppedAgent agent = agent(remembering(goal)).leased(0, 41_000).afterMillis(startsAfter).restarted().begun();
-assertThat(agent.step(ASYNC_PRIMARY)).startsWith("rests");
-assertThat(agent.afterMillis(left - 1).step(ASYNC_PRIMARY)).startsWith("rests");
-assertThat(agent.afterMillis(1).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
-}
+  @CsvSource({"20000, 21000", "40000, 11000", "60000, 11000"})
+  void aStartingAgentKeepsTheRestOfALongLeaseOrGetsOneExtension(long startsAfter, long left) {
+    Goal goal =
+        new Goal.BePrimary(
+            LEAD.epoch(),
+            LEAD.origin(),
+            LEAD.timeline(),
+            LEAD.from(),
+            LEAD.number(),
+            LEAD.rule(),
+            LEAD.decision(),
+            Optional.of(Duration.ofSeconds(41)),
+            Optional.empty(),
+            Optional.empty(),
+            false,
+            List.of(),
+            List.of());
+    SteppedAgent agent =
+        agent(remembering(goal)).leased(0, 41_000).afterMillis(startsAfter).restarted().begun();
+    assertThat(agent.step(ASYNC_PRIMARY)).startsWith("rests");
+    assertThat(agent.afterMillis(left - 1).step(ASYNC_PRIMARY)).startsWith("rests");
+    assertThat(agent.afterMillis(1).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
+  }
 
-@Test
-void aConfirmationGivesTheNextAgentTimeToStartEvenIfItAddsNoTime() {
-Lease lease = new Lease(1, new MonoTime(0), Duration.ofSeconds(41));
-assertThat(lease.asInherited().extended(1, lease.asked())).isEqualTo(lease);
-}
+  @Test
+  void aConfirmationGivesTheNextAgentTimeToStartEvenIfItAddsNoTime() {
+    Lease lease = new Lease(1, new MonoTime(0), Duration.ofSeconds(41));
+    assertThat(lease.asInherited().extended(1, lease.asked())).isEqualTo(lease);
+  }
 
-@Test
+  @Test
   void theTimeToStartLetsNoServerBeginToAcknowledgeAlone() {
     SteppedAgent agent =
         agent(remembering(LEAD)).leased(0, 5000).afterMillis(60_000).restarted().begun();

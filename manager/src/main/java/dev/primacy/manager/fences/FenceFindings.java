@@ -100,7 +100,11 @@ public final class FenceFindings {
                     Math.ceilDiv(
                         terms.untilFenced(view.state().policy().times().silent()).toMillis(),
                         1000)))
-        .orElse("is ready; it is armed while that node acknowledges commits alone");
+        .orElse(
+            "is ready; it is armed while that node acknowledges commits alone"
+                + (view.state().policy().lease().filter(LeaseTerms::needsWatchdog).isPresent()
+                    ? ""
+                    : ", but a failover waits for it only with failover.fence=watchdog"));
   }
 
   private void addAttempt(NodeId node, Duration timeout) {
