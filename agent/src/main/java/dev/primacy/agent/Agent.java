@@ -358,7 +358,7 @@ public final class Agent implements AutoCloseable {
     disarmWatchdog(FOR_MANAGERS);
     loop.stop();
     control.join();
-    HostShutdown.stop(server);
+    HostShutdown.stop(server, leases);
     role.hostShutsDown();
   }
 

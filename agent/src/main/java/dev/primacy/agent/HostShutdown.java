@@ -1,5 +1,6 @@
 package dev.primacy.agent;
 
+import dev.primacy.fencing.LeaseTimer;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalServer;
@@ -94,9 +95,14 @@ public final class HostShutdown {
   }
 
   /** Stops PostgreSQL cleanly. */
-  static void stop(LocalServer server) throws Exception {
-    boolean ended =
-        server.perform(new LocalEffect.StopCleanly())
+  static void stop(LocalServer server, LeaseTimer leases) throws Exception {
+    boolean begun = server.perform(new LocalEffect.StopCleanly());
+if (begun) {
+// A fast shutdown ends all sessions first. Nobody renews the lease any more, and its end
+// would turn the shutdown checkpoint into a crash.
+leases.keep(Optional.empty());
+}
+boolean ended = begun
             && Deadline.in(FOR_STOP).await(INTERVAL, () -> hasEnded(server.observe().server()));
     LOGGER.info("PostgreSQL {}", ended ? "has stopped" : "still runs; systemd will end it");
   }
