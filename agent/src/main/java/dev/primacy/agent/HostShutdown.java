@@ -1,11 +1,11 @@
 package dev.primacy.agent;
 
-import dev.primacy.fencing.LeaseTimer;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.fencing.LeaseTimer;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
 import java.time.Duration;
@@ -97,13 +97,13 @@ public final class HostShutdown {
   /** Stops PostgreSQL cleanly. */
   static void stop(LocalServer server, LeaseTimer leases) throws Exception {
     boolean begun = server.perform(new LocalEffect.StopCleanly());
-if (begun) {
-// A fast shutdown ends all sessions first. Nobody renews the lease any more, and its end
-// would turn the shutdown checkpoint into a crash.
-leases.keep(Optional.empty());
-}
-boolean ended = begun
-            && Deadline.in(FOR_STOP).await(INTERVAL, () -> hasEnded(server.observe().server()));
+    if (begun) {
+      // A fast shutdown ends all sessions first. Nobody renews the lease any more, and its end
+      // would turn the shutdown checkpoint into a crash.
+      leases.keep(Optional.empty());
+    }
+    boolean ended =
+        begun && Deadline.in(FOR_STOP).await(INTERVAL, () -> hasEnded(server.observe().server()));
     LOGGER.info("PostgreSQL {}", ended ? "has stopped" : "still runs; systemd will end it");
   }
 

@@ -2,25 +2,25 @@ package dev.primacy.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
-import java.nio.file.Path;
-import org.junit.jupiter.api.io.TempDir;
-import dev.primacy.core.node.SteppedAgent;
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.time.MonoTime;
-import dev.primacy.core.order.Lease;
-import dev.primacy.fencing.LeaseFile;
-import dev.primacy.fencing.LeaseTimer;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.SteppedAgent;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.Lease;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.fencing.LeaseFile;
+import dev.primacy.fencing.LeaseTimer;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 final class HostShutdownTest {
   private final AtomicInteger asked = new AtomicInteger();
@@ -44,17 +44,22 @@ final class HostShutdownTest {
   }
 
   @Test
-void noLeaseIsLeftThatCouldInterruptTheShutdownCheckpoint(@TempDir Path directory) throws Exception {
-try (LeaseTimer leases = new LeaseTimer(new LeaseFile(directory), () -> {})) {
-leases.keep(Optional.of(new Lease(1, new MonoTime(System.nanoTime()).minusMillis(30_000), Duration.ofMinutes(1))));
+  void noLeaseIsLeftThatCouldInterruptTheShutdownCheckpoint(@TempDir Path directory)
+      throws Exception {
+    try (LeaseTimer leases = new LeaseTimer(new LeaseFile(directory), () -> {})) {
+      leases.keep(
+          Optional.of(
+              new Lease(
+                  1, new MonoTime(System.nanoTime()).minusMillis(30_000), Duration.ofMinutes(1))));
 
-HostShutdown.stop(new SlowServer(SteppedAgent.facts(new ObservedServer.Down(false)).build()), leases);
+      HostShutdown.stop(
+          new SlowServer(SteppedAgent.facts(new ObservedServer.Down(false)).build()), leases);
 
-assertThat(leases.overdue()).isEmpty();
-}
-}
+      assertThat(leases.overdue()).isEmpty();
+    }
+  }
 
-private List<String> answer(String... hindrances) {
+  private List<String> answer(String... hindrances) {
     asked.incrementAndGet();
     return List.of(hindrances);
   }

@@ -37,8 +37,10 @@ final class ClusterImport {
     this.shared = shared;
     this.host = host;
     this.remarks = remarks;
-    failover();
+    long ttl = shared.takeNumber("ttl", 30);
+    failover(ttl + "s");
     watchdog();
+    fitDelayToFence(ttl);
     restoreCommand();
     cloneMethods();
     parameters();
@@ -50,12 +52,9 @@ final class ClusterImport {
     return document.yaml();
   }
 
-  private void failover() {
-    String ttl = shared.takeNumber("ttl", 30) + "s";
+  private void failover(String ttl) {
     set("ttl", ConfigurationKeys.DELAY, ttl);
-    remarks.differs(
-        "ttl",
-        "became failover.delay, so a silent primary is waited for as long as before; Primacy allows much less: docs/guides/failover-settings.md");
+
     String names = take(PARAMETERS + ".synchronous_standby_names").orElse("");
     if (shared.takeSwitch("synchronous_mode")) {
       boolean isStrict = shared.takeSwitch("synchronous_mode_strict");
@@ -111,8 +110,23 @@ final class ClusterImport {
     remarks.differs(
         "watchdog",
         isAsync
-            ? "became agent.watchdog. Where the device works, a failover waits about three times as long as the lease, so lower failover.delay; see docs/guides/fencing.md"
+            ? "became agent.watchdog. A failover waits for it only with failover.fence: watchdog, which mode: required sets; see docs/guides/fencing.md"
             : "became agent.watchdog, but is not armed while commits wait for a standby; see docs/guides/fencing.md");
+  }
+
+  /** A failover that relies on a watchdog takes about four times the delay, and 11 s more. */
+  private void fitDelayToFence(long ttl) {
+    if (document.text(ConfigurationKeys.STANDBYS).equals("0")
+        && document.text(ConfigurationKeys.FENCE).equals("watchdog")) {
+      set("ttl", ConfigurationKeys.DELAY, Math.max(1, ttl / 4) + "s");
+      remarks.differs(
+          "ttl",
+          "a quarter of it became failover.delay, because a failover also waits for the watchdog: about 10 s longer than ttl in all. A shorter stall than before can stop the primary or reset its host; if your hosts stall, raise failover.delay");
+    } else {
+      remarks.differs(
+          "ttl",
+          "became failover.delay, so a silent primary is waited for as long as before; Primacy allows much less: docs/guides/failover-settings.md");
+    }
   }
 
   private void synchronousCommit() {

@@ -131,7 +131,7 @@ final class ImportPatroniTest extends CommandFixture {
       delimiter = '|',
       textBlock =
           """
-          '' | failover.delay=45s | read it only once
+          '' | failover.delay=11s | read it only once
           ttl: 30 | synchronous.standbys=0 | can lose the last commits
           {ttl: 30, failsafe_mode: true} | failover.max_lag_last_seen=1MB | is always on
           maximum_lag_on_failover: 4096 | failover.max_lag_last_seen=4096 | as before
@@ -159,7 +159,9 @@ final class ImportPatroniTest extends CommandFixture {
       throws IOException {
     local = local.replace("watchdog: {mode: required}", given);
     shared = "ttl: 30";
-    assertThat(document().contains("failover.fence=watchdog")).isEqualTo(isOnlyFence);
+    List<String> document = document();
+    assertThat(document).contains(isOnlyFence ? "failover.delay=7s" : "failover.delay=30s");
+    assertThat(document.contains("failover.fence=watchdog")).isEqualTo(isOnlyFence);
     String file = Files.readString(directory.resolve("primacy.yaml"));
     assertThat(file.contains("device: " + device)).isEqualTo(!device.isEmpty());
     assertThat(file.contains("optional: true")).isEqualTo(isOptional);

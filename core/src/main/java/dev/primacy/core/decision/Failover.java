@@ -150,10 +150,12 @@ public final class Failover {
 
   /** A limit on the lag is no reason to discard WAL that another node will offer in a moment. */
   static boolean awaitsKnownWal(ClusterView view, ChoosingPrimary begun, PrimaryChoice choice) {
-return losesKnownWal(view, choice) && !view.operationLasts(view.times().forKnownWal()) && isWorthWaiting(view, begun, choice);
-}
+    return losesKnownWal(view, choice)
+        && !view.operationLasts(view.times().forKnownWal())
+        && isWorthWaiting(view, begun, choice);
+  }
 
-private static boolean losesKnownWal(ClusterView view, PrimaryChoice choice) {
+  private static boolean losesKnownWal(ClusterView view, PrimaryChoice choice) {
     return view.state().policy().lossInForce().limitsOnlyLag()
         && choice.completeness().stream()
             .anyMatch(c -> c instanceof Completeness.FloorHeld held && held.distanceBytes() > 0);
