@@ -68,6 +68,15 @@ final class PauseDecisionsTest {
   }
 
   @Test
+  void aPrimaryThatWasStoppedDuringThePauseStaysPrimary() {
+    ClusterBuilder cluster = aCluster().withPrimary("c").withStandby("a").withStandby("b");
+    cluster.paused().resumed().begin();
+    List.of("a", "b", "c").forEach(name -> cluster.candidate(name, "1:100"));
+
+    assertThat(step(cluster).state().primary()).contains(node("c"));
+  }
+
+  @Test
   void thePromiseOfAPausedAgentIsNoFence() {
     ClusterBuilder cluster =
         failingOver(three().paused().resumed())
