@@ -47,6 +47,9 @@ public final class SlotKeeper implements AutoCloseable {
   // How long an absent standby holds back vacuum. Its logical slots then survive a restart.
   private static final Duration ROWS_HELD = Duration.ofMinutes(1);
   private static final int QUIET_FAILURES = 15;
+  // Each promotion leaves a second file for one segment. Its space holds no further WAL.
+  private static final String WAL_BYTES =
+      "select count(distinct substr(name, 9)) * max(size) from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$'";
 
   /** The rounds begin anew when any of this changes. */
   private record Situation(
@@ -406,7 +409,7 @@ public final class SlotKeeper implements AutoCloseable {
     if (!nextMeasurement.hasPassed() && Math.abs(free - freeBytes) <= freeBytes / 10) {
       return false;
     }
-    walBytes = open.one("select sum(size)::bigint from pg_ls_waldir()", row -> row.getLong(1));
+    walBytes = open.one(WAL_BYTES, row -> row.getLong(1));
     // A checkpoint may have removed files meanwhile. They must count as one or the other.
     freeBytes = Math.max(free, Files.getFileStore(instance.directory().wal()).getUsableSpace());
     nextMeasurement = Deadline.in(BETWEEN_MEASUREMENTS);

@@ -324,12 +324,17 @@ public record PrimaryChoiceResult(
   public static CandidateRanking rank(
       ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> candidates) {
     return new CandidateRanking(
-        view, candidates, begun.preferred().or(() -> FailoverDelay.restarting(view, begun)).or(() -> stoppedInPause(view)));
+        view,
+        candidates,
+        begun
+            .preferred()
+            .or(() -> FailoverDelay.restarting(view, begun))
+            .or(() -> stoppedInPause(view)));
   }
 
   /**
-   * Returns the primary if it has not served since a pause. The choice needs its WAL end anyway, and
-   * only that node has the rows of unlogged tables.
+   * Returns the primary if it has not served since a pause. The choice needs its WAL end anyway,
+   * and only that node has the rows of unlogged tables.
    */
   private static Optional<NodeId> stoppedInPause(ClusterView view) {
     return Optional.of(view.state().primaryEpochs().getLast())
