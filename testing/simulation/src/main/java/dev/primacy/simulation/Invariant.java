@@ -31,6 +31,8 @@ interface Invariant {
 
   default void reported(SimulatedAgent agent, AgentReport report) {}
 
+  default void received(World world, SimulatedManager manager, AgentReport report) {}
+
   default void performs(World world, SimulatedAgent agent, LocalEffect effect, LocalFacts before) {}
 
   /**

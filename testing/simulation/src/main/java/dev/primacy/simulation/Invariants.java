@@ -69,6 +69,7 @@ public final class Invariants {
         new NothingNewIsAcknowledgedByTheOld(),
         new OldPrimariesFallSilent(),
         new LossStaysInBounds(),
+        new LagStaysInBounds(),
         new NobodyStopsAPrimaryUnasked(),
         new ServingPrimariesStay(),
         new OrdersAreObeyedInOrder(),
@@ -522,7 +523,8 @@ public final class Invariants {
         return;
       }
       for (Completeness proof : c.choice().completeness()) {
-        if (proof instanceof Completeness.FloorHeld held) {
+        if (proof instanceof Completeness.FloorHeld held
+            && !after.policy().lossInForce().limitsOnlyLag()) {
           before.primaryEpochs().stream()
               .filter(r -> r.epoch().equals(held.epoch()))
               .forEach(r -> check(world, r.timeline(), before.longestLease(r.primary()), after));

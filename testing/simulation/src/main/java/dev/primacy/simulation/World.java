@@ -236,6 +236,7 @@ final class World implements GlobalObserver {
 
   void received(SimulatedManager manager, AgentReport report) {
     foreignStandbys.seenBy(manager, report);
+    invariants.forEach(i -> i.received(this, manager, report));
   }
 
   @Override

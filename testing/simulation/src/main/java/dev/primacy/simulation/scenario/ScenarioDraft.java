@@ -348,6 +348,11 @@ public final class ScenarioDraft {
     return this;
   }
 
+  public ScenarioDraft maxLagLastSeen(long bytes) {
+    lossPolicy = LossPolicy.ofLagLastSeen(bytes);
+    return this;
+  }
+
   public ScenarioDraft leaseMillis(long millis) {
     lease = Optional.of(leaseOf(millis));
     return this;
