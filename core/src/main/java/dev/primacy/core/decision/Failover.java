@@ -139,7 +139,7 @@ public final class Failover {
     if ((alone && isWorthWaiting(view, begun, choice)) || awaitsKnownWal(view, begun, choice)) {
       return new Hold(NoActionReason.WAITING_FOR_OLD_PRIMARY);
     }
-    if (isPreferredExpected(view, begun, choice)) {
+    if (isPreferredExpected(view, begun, choice) || isPreferredReconnecting(view, begun, choice)) {
       return new Hold(NoActionReason.WAITING_FOR_TARGET);
     }
     if (isBetterChoiceExpected(view, begun, candidates, choice)) {
@@ -267,6 +267,22 @@ public final class Failover {
         // A start with much shared memory takes long, and the operator wants no other primary.
         && !view.operationLasts(
             view.state().isRestarting() ? view.times().patience() : view.times().stuck());
+  }
+
+  /**
+   * Whether the preferred node's agent has only just lost its connection, and writes would wait
+   * under the other choice. Tags or zones could make that wait endless.
+   */
+  private static boolean isPreferredReconnecting(
+      ClusterView view, ChoosingPrimary begun, PrimaryChoice choice) {
+    return choice.followers().size() < choice.required()
+        && !view.operationLasts(view.times().patience())
+        && begun
+            .preferred()
+            .map(view::observations)
+            .filter(
+                node -> !node.connected() && !node.isSilentFor(view.now(), view.times().grace()))
+            .isPresent();
   }
 
   private static boolean mayBecomeCandidate(

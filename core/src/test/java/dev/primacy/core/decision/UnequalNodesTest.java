@@ -17,6 +17,7 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.SwitchoverPreflight;
+import dev.primacy.core.view.NoActionReason;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -97,6 +98,21 @@ final class UnequalNodesTest {
     cluster.promised("a").sees("a", new ObservedServer.Down(false)).candidate("b", "1:100");
 
     assertThat(choice(cluster).required()).isEqualTo(1);
+  }
+
+  @Test
+  void aRestartWaitsForItsAgentToReconnectIfNoOtherPrimaryCouldCommit() {
+    ClusterBuilder cluster = pair().neverAcknowledges("a");
+    cluster.apply(
+        new ReplicatedCommand.PrepareSwitchover(
+            new Switchover(Texts.node("a"), Texts.node("a"), "an operator")));
+    cluster.apply(new ReplicatedCommand.StopPrimary(new Epoch(2)));
+    cluster.apply(new ReplicatedCommand.BeginSwitchoverEpoch(Texts.node("a"), Optional.empty()));
+    cluster.promised("a").sees("a", new ObservedServer.Down(false)).candidate("b", "1:100");
+
+    assertThat(Failover.decide(cluster.reconnected("a").view()))
+        .isEqualTo(new Decision.Hold(NoActionReason.WAITING_FOR_TARGET));
+    assertThat(choice(cluster.silent("a", 2000)).candidate()).hasToString("b");
   }
 
   @Test
