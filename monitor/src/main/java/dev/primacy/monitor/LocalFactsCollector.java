@@ -270,7 +270,8 @@ public final class LocalFactsCollector implements AutoCloseable {
         walsenders,
         commits.probeIfDue(observations.incarnation()),
         checkpoints.completed(observations.incarnation()),
-        oldestWal.before(state.flushed(), state.settings().segmentBytes()));
+        oldestWal.before(state.flushed(), state.settings().segmentBytes()),
+        state.settings().applyDelayMillis() > 0);
   }
 
   /**

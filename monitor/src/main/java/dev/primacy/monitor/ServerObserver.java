@@ -131,7 +131,8 @@ public final class ServerObserver implements AutoCloseable {
         state.walsenders().stream().map(ServerState.Sender::row).toList(),
         0,
         0,
-        oldestWal.before(state.flushed(), state.settings().segmentBytes()));
+        oldestWal.before(state.flushed(), state.settings().segmentBytes()),
+        state.settings().applyDelayMillis() > 0);
   }
 
   private ObservedServer standby(ServerState state, SuperuserSession open)

@@ -258,6 +258,7 @@ public final class ReportMapper {
     builder.setCommitWaitMillis(primary.commitWaitMillis());
     builder.setCheckpointed(primary.checkpointed());
     builder.setOldestWal(primary.oldestWal().value());
+    builder.setDelayed(primary.delayed());
     return builder.build();
   }
 
@@ -275,7 +276,8 @@ public final class ReportMapper {
         primary.getWalsendersList().stream().map(ReportMapper::walsender).toList(),
         primary.getCommitWaitMillis(),
         primary.getCheckpointed(),
-        new Lsn(primary.getOldestWal()));
+        new Lsn(primary.getOldestWal()),
+        primary.getDelayed());
   }
 
   private static Walsender walsender(ObservedServer.Walsender walsender) {

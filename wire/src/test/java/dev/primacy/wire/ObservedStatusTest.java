@@ -98,6 +98,7 @@ final class ObservedStatusTest {
         List.of(senders),
         0,
         0,
-        Lsn.ZERO);
+        Lsn.ZERO,
+        false);
   }
 }

@@ -173,9 +173,10 @@ class RoundTripTest {
                     "n2_18", true, Lsn.parse("0/9"), Lsn.parse("0/8"), Lsn.ZERO)),
             1500,
             42,
-            Lsn.parse("0/3000000")),
+            Lsn.parse("0/3000000"),
+            true),
         new ObservedServer.Primary(
-            LINEAGE, Lsn.ZERO, "", Optional.empty(), Epoch.NONE, List.of(), 0, 0, Lsn.ZERO));
+            LINEAGE, Lsn.ZERO, "", Optional.empty(), Epoch.NONE, List.of(), 0, 0, Lsn.ZERO, false));
   }
 
   @ParameterizedTest

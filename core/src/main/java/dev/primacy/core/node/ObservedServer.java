@@ -165,6 +165,7 @@ public sealed interface ObservedServer {
    *     start of the server
    * @param oldestWal where the WAL begins that it still has without a gap; {@link Lsn#ZERO} if
    *     unknown. A standby that needs older WAL cannot stream from it
+   * @param delayed whether it would have an apply delay as a standby
    */
   record Primary(
       Lineage lineage,
@@ -175,7 +176,8 @@ public sealed interface ObservedServer {
       List<Walsender> walsenders,
       long commitWaitMillis,
       long checkpointed,
-      Lsn oldestWal)
+      Lsn oldestWal,
+      boolean delayed)
       implements ObservedServer {
 
     public Primary {

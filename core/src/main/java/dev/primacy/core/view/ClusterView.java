@@ -256,7 +256,13 @@ public record ClusterView(
     return state.nodes().find(node).filter(n -> n.settings().acknowledge()).isPresent()
         && !state.isOutOfService(node)
         && !lacksFsync(node)
-        && !(state.policy().remoteApply() && isDelayed(node));
+        && !(state.policy().remoteApply() && (isDelayed(node) || isPrimaryWithDelay(node)));
+  }
+
+  private boolean isPrimaryWithDelay(NodeId node) {
+    return report(node)
+        .filter(r -> r.server() instanceof ObservedServer.Primary p && p.delayed())
+        .isPresent();
   }
 
   /** Like {@link #canAcknowledge}, and its zone allows it under this primary. */

@@ -116,6 +116,15 @@ final class UnequalNodesTest {
   }
 
   @Test
+  void aSwitchoverIsRefusedIfCommitsWouldWaitForTheOldPrimarysApplyDelay() {
+    ClusterBuilder cluster = pair().primary(p -> p.delayed());
+    assertThat(SwitchoverPreflight.firstProblem(cluster.view(), Texts.node("b"))).isEmpty();
+
+    cluster.policy(Policies.remoteApply(1));
+    assertThat(SwitchoverPreflight.firstProblem(cluster.view(), Texts.node("b"))).isPresent();
+  }
+
+  @Test
   void aSwitchoverIsRefusedIfNoNodeCouldAcknowledgeAfterwards() {
     assertThat(SwitchoverPreflight.firstProblem(pair().view(), Texts.node("b"))).isEmpty();
     assertThat(

@@ -20,6 +20,7 @@ public final class PrimaryBuilder {
   private String standbyNames = "";
   private Optional<ObservedServer.Loaded> loaded = Optional.empty();
   private Epoch marker = Epoch.NONE;
+  private boolean delayed;
   private long commitWaitMillis;
   private long checkpointed;
   private Lsn oldestWal = Lsn.ZERO;
@@ -108,6 +109,11 @@ public final class PrimaryBuilder {
     return this;
   }
 
+  public PrimaryBuilder delayed() {
+    delayed = true;
+    return this;
+  }
+
   public ObservedServer.Primary build() {
     return new ObservedServer.Primary(
         lineage.orElse(new Lineage(List.of(), end.timeline())),
@@ -118,6 +124,7 @@ public final class PrimaryBuilder {
         List.copyOf(walsenders.values()),
         commitWaitMillis,
         checkpointed,
-        oldestWal);
+        oldestWal,
+        delayed);
   }
 }

@@ -182,7 +182,8 @@ final class ScenarioServer implements LocalServer {
         walsenders(),
         0,
         checkpointed,
-        Lsn.ZERO);
+        Lsn.ZERO,
+        false);
   }
 
   private boolean isMarkerAcknowledged(Wal now) {

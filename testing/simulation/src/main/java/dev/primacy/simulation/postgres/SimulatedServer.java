@@ -253,7 +253,8 @@ public final class SimulatedServer implements LocalServer {
         walsenders,
         0,
         checkpointed,
-        new Lsn(instance.oldestWal()));
+        new Lsn(instance.oldestWal()),
+        host.isDelayed());
   }
 
   private static Walsender walsender(String name, boolean streaming, long flushed) {
