@@ -68,7 +68,7 @@ public record StreamProgress(
         report.server() instanceof Standby standby ? standby.end().lsn() : end,
         primaryAt,
         now,
-        fallbacksAfter(goal, policy.budget().calm(), now),
+        fallbacksAfter(goal, policy, now),
         catchUp.after(report, now.since(reportedAt)));
   }
 
@@ -87,14 +87,16 @@ public record StreamProgress(
     return stalledSince.filter(_ -> !standby.receiving());
   }
 
-  private int fallbacksAfter(Optional<Upstream> goal, Duration calm, MonoTime now) {
+  private int fallbacksAfter(Optional<Upstream> goal, Policy policy, MonoTime now) {
     if (ordered.filter(Upstream::isStandby).isEmpty()) {
       return fallbacks;
     }
     if (goal.filter(next -> !next.isStandby()).isPresent()) {
-      return fallbacks + 1;
+      // Orders that cross reports can alternate for a moment. Those are no failed attempts.
+boolean wasTried = lasts(Optional.of(orderedSince), policy.times().grace(), reportedAt);
+return wasTried || fallbacks == 0 ? fallbacks + 1 : fallbacks;
     }
-    return isSteadyFor(calm, now) ? 0 : fallbacks;
+    return isSteadyFor(policy.budget().calm(), now) ? 0 : fallbacks;
   }
 
   public boolean isSteadyFor(Duration time, MonoTime now) {
