@@ -31,5 +31,5 @@ public record SimulatedDurations(
     long walKept) {
 
   /** How long an agent lets a shutdown wait for a silent standby. A real one waits 3 s. */
-  public static final long STALLED_SHUTDOWN = 600_000;
+  public static final long STALLED_SHUTDOWN = 1_200_000;
 }
