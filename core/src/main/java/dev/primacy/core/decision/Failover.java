@@ -36,6 +36,7 @@ import dev.primacy.core.view.NoActionReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -142,7 +143,8 @@ public final class Failover {
     if (isPreferredExpected(view, begun, choice) || isPreferredReconnecting(view, begun, choice)) {
       return new Hold(NoActionReason.WAITING_FOR_TARGET);
     }
-    if (isBetterChoiceExpected(view, begun, candidates, choice)) {
+    if (isBetterChoiceExpected(view, begun, candidates, choice)
+        || isWritableChoiceReconnecting(view, begun, choice)) {
       return new Hold(NoActionReason.WAITING_FOR_CANDIDATES);
     }
     return new Commit(new Choose(view.state().epoch(), choice));
@@ -277,12 +279,32 @@ public final class Failover {
       ClusterView view, ChoosingPrimary begun, PrimaryChoice choice) {
     return choice.followers().size() < choice.required()
         && !view.operationLasts(view.times().patience())
-        && begun
-            .preferred()
-            .map(view::observations)
-            .filter(
-                node -> !node.connected() && !node.isSilentFor(view.now(), view.times().grace()))
-            .isPresent();
+        && begun.preferred().filter(node -> isReconnecting(view, node)).isPresent();
+  }
+
+  /**
+   * The same for any node that would have enough standbys, if the chosen one can never have them.
+   */
+  private static boolean isWritableChoiceReconnecting(
+      ClusterView view, ChoosingPrimary begun, PrimaryChoice choice) {
+    List<NodeId> left =
+        view.state().nodes().ids().stream().filter(n -> !n.equals(begun.cause().node())).toList();
+    Predicate<NodeId> hasStandbys =
+        primary ->
+            left.stream().filter(n -> view.canAcknowledgeFor(primary, n)).count()
+                >= choice.required();
+    return !begun.isPlanned()
+        && !hasStandbys.test(choice.candidate())
+        && !view.operationLasts(view.times().patience())
+        && left.stream()
+            .filter(view.state().nodes()::mayBePromoted)
+            .filter(hasStandbys)
+            .anyMatch(n -> isReconnecting(view, n));
+  }
+
+  private static boolean isReconnecting(ClusterView view, NodeId node) {
+    return !view.observations(node).connected()
+        && !view.observations(node).isSilentFor(view.now(), view.times().grace());
   }
 
   private static boolean mayBecomeCandidate(

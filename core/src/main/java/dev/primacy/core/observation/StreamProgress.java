@@ -93,8 +93,8 @@ public record StreamProgress(
     }
     if (goal.filter(next -> !next.isStandby()).isPresent()) {
       // Orders that cross reports can alternate for a moment. Those are no failed attempts.
-boolean wasTried = lasts(Optional.of(orderedSince), policy.times().grace(), reportedAt);
-return wasTried || fallbacks == 0 ? fallbacks + 1 : fallbacks;
+      boolean wasTried = lasts(Optional.of(orderedSince), policy.times().grace(), reportedAt);
+      return wasTried || fallbacks == 0 ? fallbacks + 1 : fallbacks;
     }
     return isSteadyFor(policy.budget().calm(), now) ? 0 : fallbacks;
   }

@@ -125,6 +125,17 @@ final class UnequalNodesTest {
   }
 
   @Test
+  void aFailoverWaitsForTheOnlyNodeWithEnoughStandbysToReconnect() {
+    ClusterBuilder cluster =
+        pair().withNode("c", aStandby().build()).admit("c").neverAcknowledges("c");
+    cluster.begin().unheard("a").candidate("b", "1:100").reconnected("c");
+
+    assertThat(Failover.decide(cluster.view()))
+        .isEqualTo(new Decision.Hold(NoActionReason.WAITING_FOR_CANDIDATES));
+    assertThat(choice(cluster.silent("c", 2000)).candidate()).hasToString("b");
+  }
+
+  @Test
   void aSwitchoverIsRefusedIfNoNodeCouldAcknowledgeAfterwards() {
     assertThat(SwitchoverPreflight.firstProblem(pair().view(), Texts.node("b"))).isEmpty();
     assertThat(

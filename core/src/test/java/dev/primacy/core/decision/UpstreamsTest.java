@@ -183,9 +183,11 @@ final class UpstreamsTest {
     streams("c", "b", 0);
     streams("c", "a", STEADY - 1);
     assertThat(source("c")).isEqualTo("a");
-    streams("c", "b", STEADY); streams("c", "a", 2 * STEADY - 1);
+    streams("c", "b", STEADY);
+    streams("c", "a", 2 * STEADY - 1);
     assertThat(source("c")).isEqualTo("a");
-    streams("c", "b", STEADY); streams("c", "a", 4 * STEADY);
+    streams("c", "b", STEADY);
+    streams("c", "a", 4 * STEADY);
     assertThat(source("c")).isEqualTo("b");
   }
 
@@ -265,12 +267,16 @@ final class UpstreamsTest {
     assertThat(DurabilityRuleUpdater.decide(cluster.view())).isInstanceOf(Decision.Hold.class);
   }
 
-  @Test void ordersThatAlternateForAMomentCountAsOneFallback() {
-for (int i = 0; i < 5; i++) { streams("c", "b", 0); streams("c", "a", 0); }
-assertThat(cluster.view().progress(node("c")).fallbacks()).isEqualTo(1);
-}
+  @Test
+  void ordersThatAlternateForAMomentCountAsOneFallback() {
+    for (int i = 0; i < 5; i++) {
+      streams("c", "b", 0);
+      streams("c", "a", 0);
+    }
+    assertThat(cluster.view().progress(node("c")).fallbacks()).isEqualTo(1);
+  }
 
-@Test
+  @Test
   void isClonedFromItsUpstream() {
     cluster.apply(new ReplicatedCommand.OrderRebuild(node("c"), RebuildReason.NO_DATA));
     assertThat(NodeGoals.of(cluster.view(), node("c")).orElseThrow())
