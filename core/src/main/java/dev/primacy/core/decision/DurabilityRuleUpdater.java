@@ -185,15 +185,16 @@ final class DurabilityRuleUpdater {
           : DurabilityRule.any(next.size(), newestPerNode(next));
     }
     // There are too few standbys for W, and commits may not continue without them. So the standbys
-    // stay in the rule, because they may come back. Five kinds leave even if none remains: a
+    // stay in the rule, because they may come back. Six kinds leave even if none remains: a
     // standby whose acknowledgements are false, one whose grant is void, which the log would
     // refuse, one in the primary's zone if another zone is promised, one whose data must be
-    // replaced first, and one that prevents this.
+    // replaced first, one that prevents this, and a delayed one under remote_apply.
     boolean preventsCopy = isCopyPrevented();
     current.syncStandbys().stream()
         .filter(a -> isCurrent(a) && !acknowledgesFalsely(a))
         .filter(a -> ownZoneCounts || keepsZonePromise(a))
         .filter(a -> !NodeAdmission.needsCopy(view, a.node()))
+        .filter(a -> !(view.state().policy().remoteApply() && view.isDelayed(a.node())))
         .filter(a -> !(preventsCopy && isDead(a)))
         .forEach(next::add);
     return DurabilityRule.any(Math.min(required, current.required()), newestPerNode(next));

@@ -18,6 +18,7 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.view.NoActionReason;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -68,6 +69,18 @@ final class UnequalNodesTest {
 
     assertThat(DurabilityRuleUpdater.decide(cluster.view()) instanceof Decision.Commit)
         .isEqualTo(fallsBack);
+  }
+
+  /** Commits would wait for its replay, and no fallback would come while it is connected. */
+  @Test
+  void underRemoteApplyADelayedStandbyLeavesTheRuleEvenAsTheLastOne() {
+    ClusterBuilder cluster =
+        pair().policy(Policies.remoteApply(1)).sees("b", aStandby().delayed().build());
+
+    assertThat(DurabilityRuleUpdater.decide(cluster.view()))
+        .isEqualTo(
+            new Decision.Commit(
+                new ReplicatedCommand.ChangeRule(DurabilityRule.any(1, List.of()))));
   }
 
   @Test
