@@ -41,9 +41,13 @@ public final class HeldReplay implements AutoCloseable {
     reader.one("select count(*) from public.held", row -> row.getLong(1));
     try (SuperuserSession writer = primary.session()) {
       writer.execute("delete from public.held");
-      writer.execute("vacuum public.held");
+      // A snapshot of the agent's own checks can keep one vacuum from removing the rows.
+      TestCluster.await()
+          .until(() -> {
+            writer.execute("vacuum public.held");
+            return waitsFor(standby, "RecoveryConflictSnapshot");
+          });
     }
-    TestCluster.await().until(() -> waitsFor(standby, "RecoveryConflictSnapshot"));
   }
 
   /** Drops a table on the primary that a reader on the standby has locked. */
