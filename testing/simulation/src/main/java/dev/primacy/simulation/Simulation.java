@@ -156,17 +156,7 @@ public final class Simulation {
     }
     PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
     DurabilityRule rule = primaryEpoch.newestRule().rule();
-    // A delayed standby stays in the rule under remote_apply until another one can replace it.
-    boolean areTooFew =
-        new ZonePromise(state)
-                .allowed(primaryEpoch.primary(), standbys).stream()
-                    .filter(outages::canAcknowledge)
-                    .count()
-            < rule.required();
-    List<NodeId> able =
-        standbys.stream()
-            .filter(n -> outages.canAcknowledge(n) || (areTooFew && rule.names(n)))
-            .toList();
+    List<NodeId> able = standbys.stream().filter(outages::canAcknowledge).toList();
     List<NodeId> named =
         new ZonePromise(state).firstStandbys(primaryEpoch.primary(), able, _ -> true);
     int required = Math.min(state.policy().required(), named.size());
@@ -185,6 +175,10 @@ public final class Simulation {
   }
 
   private boolean followsItsTag(ClusterState state, NodeId node, Set<NodeId> standbys) {
+    // The slots of such a run keep less WAL than one delay brings, so each move costs a clone.
+    if (scenario.host(node.name()).delayed() && scenario.pace().walKept() < Long.MAX_VALUE) {
+      return true;
+    }
     return state.upstreamTags().choices(node).stream()
         .limit(1)
         .filter(standbys::contains)

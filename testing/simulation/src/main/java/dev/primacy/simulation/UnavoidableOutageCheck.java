@@ -10,7 +10,9 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.wal.Position;
 import dev.primacy.simulation.postgres.SimulatedHost;
+import dev.primacy.simulation.postgres.SimulatedWalRecord;
 import dev.primacy.simulation.scenario.HostSettings;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 
@@ -110,8 +112,13 @@ final class UnavoidableOutageCheck {
                             other -> end(host).isBefore(end(other)) && !other.canSendWalTo(host)));
   }
 
-  private static Position end(SimulatedHost host) {
-    return host.wal().orElseThrow().position();
+  /** WAL from after a promotion by hand does not count. */
+  private Position end(SimulatedHost host) {
+    SimulatedWalRecord last = host.wal().orElseThrow();
+    return world.raft().state().primaryEpochs().stream()
+        .map(epoch -> epoch.writtenLineage().sharedWith(last.lineage(), last.position()))
+        .max(Comparator.naturalOrder())
+        .orElse(last.position());
   }
 
   private boolean isBeyondProof(ClusterState state) {
