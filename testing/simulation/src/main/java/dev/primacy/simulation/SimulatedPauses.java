@@ -8,6 +8,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.simulation.engine.SeededRandom;
+import dev.primacy.simulation.postgres.SimulatedHost;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -56,7 +57,7 @@ final class SimulatedPauses {
           .map(world::agent)
           .filter(agent -> hasConfirmed(agent, state) && random.chance(0.5))
           .ifPresentOrElse(
-              agent -> agent.host().byHand().clearStandbyNames(),
+              agent -> letCommitAlone(agent.host(), state),
               () -> inject(new ReplicatedCommand.ResumeCluster(Optional.empty())));
     } else if (state.pauses().names(node)) {
       inject(new ReplicatedCommand.ResumeNode(node));
@@ -64,6 +65,18 @@ final class SimulatedPauses {
       inject(
           new ReplicatedCommand.BeginPause(
               Optional.of(node).filter(_ -> random.chance(0.4)), PAUSE));
+    }
+  }
+
+  /**
+   * Spares a server that was promoted by hand: only the check of a real resume protects its
+   * commits.
+   */
+  private static void letCommitAlone(SimulatedHost host, ClusterState state) {
+    if (host.wal()
+        .filter(last -> last.timeline().equals(state.primaryEpochs().getLast().timeline()))
+        .isPresent()) {
+      host.byHand().clearStandbyNames();
     }
   }
 
