@@ -282,11 +282,13 @@ final class SimulatedAgent {
 
   /**
    * Time since which this manager has received reports without a gap; far in the future while it
-   * does not.
+   * does not, or while the agent is frozen and so answers no question.
    */
   long heardSince(SimulatedManager manager) {
     SimulatedAgentConnection stream = streams.get(manager.name());
-    return stream != null && reportsInTime()
+    return stream != null
+            && reportsInTime()
+            && process.filter(SimulatedAgentProcess::isFrozen).isEmpty()
         ? Math.max(reportsSince, stream.standsSince())
         : Long.MAX_VALUE;
   }
