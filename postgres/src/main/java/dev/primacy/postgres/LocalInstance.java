@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.gate.ChangeGate;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.process.RunningProcesses;
 import dev.primacy.postgres.process.SharedMemory;
@@ -35,6 +36,7 @@ public final class LocalInstance implements AutoCloseable {
   private final Map<String, String> defaults = new TreeMap<>();
   private final KeptSession spareSession;
   private final ServerStateLock lock = new ServerStateLock();
+  private final ChangeGate gate = new ChangeGate();
   private final Findings findings = new Findings();
   private Duration queryTimeout;
   private boolean usesSpareSession;
@@ -110,6 +112,10 @@ public final class LocalInstance implements AutoCloseable {
    */
   public void setQueryTimeout(Duration answer) {
     queryTimeout = answer;
+  }
+
+  public ChangeGate gate() {
+    return gate;
   }
 
   public Findings findings() {

@@ -76,6 +76,7 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.ServerStateLock;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.gate.AgentMode;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.Checkpoints;
@@ -190,6 +191,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
         HostNames names) {
       this.config = config;
       this.instance = new LocalInstance(config);
+      instance.gate().setMode(AgentMode.MANAGED);
       this.configuration = new ReceivedConfiguration(instance);
       this.observeSoon = observeSoon;
       this.acknowledges = acknowledges;
@@ -375,6 +377,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   @Override
   public void noteGoal(Goal goal) {
+    instance.gate().setMode(AgentMode.of(goal));
     writePause = writePause.filter(begun -> begun.goal().equals(goal));
     if (goal instanceof Goal.Observe) {
       adoption().noteObserved();

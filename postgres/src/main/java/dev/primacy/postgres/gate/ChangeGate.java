@@ -1,0 +1,81 @@
+package dev.primacy.postgres.gate;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Carries out every change of a server or its files, if the agent's mode allows its {@link
+ * ChangeKind}. Any thread may call it.
+ *
+ * <p>It is no lock: neither a change nor a new mode ever waits for another change. So a hung change
+ * cannot delay a fence. It only delays the confirmation of a pause or release.
+ */
+public final class ChangeGate {
+  private final List<ChangeKind> running = new ArrayList<>();
+  private volatile AgentMode mode = AgentMode.OBSERVED;
+
+  /** A change. Work that it hands to another thread must pass the gate again. */
+  @FunctionalInterface
+  public interface Change {
+    void run() throws IOException, SQLException;
+  }
+
+  /** A {@link Change} that returns something. */
+  @FunctionalInterface
+  public interface ChangeWithResult<T> {
+    T run() throws IOException, SQLException;
+  }
+
+  /** Runs the change in the caller's thread. Returns false if the mode refuses it. */
+  public boolean run(ChangeKind kind, Change change) throws IOException, SQLException {
+    return call(
+            kind,
+            () -> {
+              change.run();
+              return true;
+            })
+        .isPresent();
+  }
+
+  /** Runs the change in the caller's thread. Returns empty if the mode refuses it. */
+  public <T> Optional<T> call(ChangeKind kind, ChangeWithResult<T> change)
+      throws IOException, SQLException {
+    synchronized (this) {
+      if (!allows(kind)) {
+        return Optional.empty();
+      }
+      running.add(kind);
+    }
+    try {
+      return Optional.of(change.run());
+    } finally {
+      synchronized (this) {
+        running.remove(kind);
+      }
+    }
+  }
+
+  /** Lets a long change end early, or saves its preparation. The answer is no permission. */
+  public boolean allows(ChangeKind kind) {
+    return kind.isAllowedIn(mode);
+  }
+
+  public AgentMode mode() {
+    return mode;
+  }
+
+  /** Applies to all changes that have not begun yet. */
+  public synchronized void setMode(AgentMode next) {
+    mode = next;
+  }
+
+  /**
+   * Returns a change that began in an earlier mode and still runs, although this one refuses it.
+   */
+  public synchronized Optional<ChangeKind> unfinishedChange() {
+    return running.stream().filter(kind -> !allows(kind)).findFirst();
+  }
+}

@@ -1,0 +1,43 @@
+package dev.primacy.postgres.gate;
+
+import static dev.primacy.postgres.gate.AgentMode.MANAGED;
+import static dev.primacy.postgres.gate.AgentMode.OBSERVED;
+import static dev.primacy.postgres.gate.AgentMode.PAUSED;
+
+import java.util.Set;
+
+/**
+ * The table of what an agent changes, and in which modes. A mode that is not listed refuses. The
+ * table in {@code docs/guides/pause.md} is generated from it.
+ */
+public enum ChangeKind {
+  ROLE("starts, restarts, promotes, attaches, rewinds or clones the server", MANAGED),
+  SETTINGS("writes settings and client rules, and reloads the server", MANAGED),
+  REPLICATION("terminates sessions, resumes replay or repairs WAL for replication", MANAGED),
+  CATALOG("restores its own database, or sets the default of synchronous_commit", MANAGED),
+  UNLOGGED_TABLES("cleans up and reindexes unlogged tables after a restart", MANAGED),
+  SLOTS("creates or drops replication slots", MANAGED),
+  ARCHIVE("fetches, offers or deletes WAL and history files for the archive", MANAGED),
+  WAL_RETENTION("advances its own slots, or drops one that would fill the disk", PAUSED, MANAGED),
+  NOTES("writes its own notes, such as timeline IDs and the archiver's progress", PAUSED, MANAGED),
+  FENCE("stops a primary that another node may replace", OBSERVED, PAUSED, MANAGED);
+
+  private final String description;
+
+  @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable
+  private final Set<AgentMode> modes;
+
+  ChangeKind(String description, AgentMode... modes) {
+    this.description = description;
+    this.modes = Set.of(modes);
+  }
+
+  public boolean isAllowedIn(AgentMode mode) {
+    return modes.contains(mode);
+  }
+
+  /** Continues the words "the agent". */
+  public String description() {
+    return description;
+  }
+}
