@@ -29,9 +29,38 @@ public final class Findings {
     return ServerFinding.newBuilder().setKind(kind).setName(name).setCause(sentence).build();
   }
 
+  /**
+   * Returns a finding that makes {@code check} fail. Every reader sees it, so it must not hold the
+   * text or the output of a user's command.
+   *
+   * @param name tells it from others of its kind, such as a slot's name; may be empty
+   * @param message what happened and what it means; it is shown after "node: "
+   * @param remedy what to type or change
+   */
+  public static ServerFinding problem(
+      ServerFindingKind kind, String name, String message, String remedy) {
+    return ServerFinding.newBuilder()
+        .setKind(kind)
+        .setName(name)
+        .setCause(message)
+        .setRemedy(remedy)
+        .build();
+  }
+
+  /** Like {@link #problem}, but {@code check} passes. */
+  public static ServerFinding warning(
+      ServerFindingKind kind, String name, String message, String remedy) {
+    return problem(kind, name, message, remedy).toBuilder().setWarning(true).build();
+  }
+
   /** Like {@link #problem}, but {@code check} passes. */
   public static ServerFinding warning(ServerFindingKind kind, String name, String sentence) {
     return problem(kind, name, sentence).toBuilder().setWarning(true).build();
+  }
+
+  /** Returns the message and the remedy as one line. */
+  public static String describe(ServerFinding finding) {
+    return finding.getCause() + (finding.getRemedy().isEmpty() ? "" : "; " + finding.getRemedy());
   }
 
   /**
@@ -45,7 +74,7 @@ public final class Findings {
         Objects.requireNonNullElse(bySubject.put(subject, List.copyOf(found)), List.of());
     found.stream()
         .filter(one -> before.stream().noneMatch(old -> isSame(old, one)))
-        .forEach(one -> LOGGER.warn("{}", one.getCause()));
+        .forEach(one -> LOGGER.warn("{}", describe(one)));
     if (found.isEmpty() && !before.isEmpty()) {
       LOGGER.info("this node no longer reports a problem with {}", subject);
     }
