@@ -1,5 +1,5 @@
 /** Stories of a whole cluster. Each test plays one and compares the output word for word. */
 @NullMarked
-package dev.primacy.core.scenario;
+package dev.primacy.simulation.transcript;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,8 @@
-package dev.primacy.core.scenario;
+package dev.primacy.simulation.transcript;
 
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.control.Controller;
@@ -23,7 +22,15 @@ import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.simulation.engine.EventScheduler;
+import dev.primacy.simulation.engine.SeededRandom;
+import dev.primacy.simulation.engine.Trace;
+import dev.primacy.simulation.postgres.GlobalObserver;
+import dev.primacy.simulation.postgres.SimulatedDurations;
+import dev.primacy.simulation.postgres.SimulatedHost;
+import dev.primacy.simulation.postgres.SimulatedServerNetwork;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -39,9 +46,17 @@ import java.util.stream.Stream;
  * Simulates three managers, one log and a few nodes on one clock. Every message arrives, in order,
  * unless the story says otherwise.
  */
-final class ScenarioCluster {
+final class ScenarioCluster implements SimulatedServerNetwork {
 
   private static final int TICK_MILLIS = 50;
+
+  // The servers work in microseconds, so a transcript shows the decisions and not their timing.
+  private static final SimulatedDurations DURATIONS =
+      new SimulatedDurations(
+          1, 1, 1, 1, 1, 0, 20_000, 100_000, 2_000_000, 16L << 20, 400, Long.MAX_VALUE);
+  private static final long SETTLE_MICROS = 200;
+
+  private final EventScheduler serverClock = new EventScheduler();
 
   private final List<String> managers = List.of("m1", "m2", "m3");
   private final SortedMap<String, Controller> controllers = new TreeMap<>();
@@ -59,15 +74,24 @@ final class ScenarioCluster {
     state = ClusterState.created(new ClusterId("orders"), policy, 1);
     managers.forEach(
         m -> controllers.put(m, new Controller(state, managers.size(), new TreeMap<>())));
-    SortedMap<String, ScenarioServer> network = new TreeMap<>();
+    SeededRandom random = new SeededRandom(1);
     for (String name : names) {
       NodeId id = new NodeId(name);
+      SimulatedHost host =
+          new SimulatedHost(
+              id,
+              serverClock,
+              random,
+              new Trace(serverClock, 0),
+              this,
+              GlobalObserver.BLIND,
+              DURATIONS,
+              Safeguards.ALL);
       nodes.put(
           id,
           new ScenarioNode(
-              id,
-              NodeSettings.at(name),
-              new ScenarioServer(name, network),
+              host,
+              this::settleServers,
               diary::add,
               new NodeEvents(line -> journal.add(new Logged(now, name, line)))));
     }
@@ -184,9 +208,35 @@ final class ScenarioCluster {
 
   private void tick() {
     now = new MonoTime(now.nanos() + TICK_MILLIS * 1_000_000L);
-    nodes.values().forEach(node -> node.server.pass(TICK_MILLIS));
+    serverClock.runUntil(now.nanos() / 1000);
+    nodes.values().forEach(ScenarioNode::writeIfPrimary);
+    settleServers();
     nodes.values().forEach(node -> mail.add(() -> act(node)));
     managers.forEach(m -> tell(m, new ControllerInput.Tick()));
+  }
+
+  private void settleServers() {
+    serverClock.runUntil(serverClock.micros() + SETTLE_MICROS);
+  }
+
+  @Override
+  public Optional<SimulatedHost> at(String address) {
+    return Optional.of(node(address).host);
+  }
+
+  @Override
+  public boolean reaches(SimulatedHost from, SimulatedHost to) {
+    return node(from.id().name()).isReachable() && node(to.id().name()).isReachable();
+  }
+
+  @Override
+  public boolean isPortOpen(SimulatedHost host) {
+    return !node(host.id().name()).isFirewalled();
+  }
+
+  @Override
+  public long latency() {
+    return 1;
   }
 
   private void act(ScenarioNode node) {
@@ -263,10 +313,10 @@ final class ScenarioCluster {
     if (of.isFirewalled()) {
       return ProbeResult.Answer.REFUSED;
     }
-    if (!of.server.isReachable()) {
+    if (!of.isReachable()) {
       return ProbeResult.Answer.TIMED_OUT;
     }
-    return of.server.isRunning() ? ProbeResult.Answer.ANSWERED : ProbeResult.Answer.REFUSED;
+    return of.host.isRunning() ? ProbeResult.Answer.ANSWERED : ProbeResult.Answer.REFUSED;
   }
 
   /** Formats a command as a line of the log, given the state after it was applied. */

@@ -1,4 +1,4 @@
-package dev.primacy.core.scenario;
+package dev.primacy.simulation.transcript;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  */
 final class LogTranscriptTest {
 
-  private static final Path GUIDE = Path.of("../docs/guides/logs.md");
+  private static final Path GUIDE = Path.of("../../docs/guides/logs.md");
   private static final String BEGIN = "LogTranscriptTest -->\n```text\n";
 
   private final ScenarioCluster cluster =
@@ -34,7 +34,7 @@ final class LogTranscriptTest {
 
   @Test
   void theGuideShowsTheLogOfAFailover() throws IOException {
-    cluster.node("pg1").server.reachable(false);
+    cluster.node("pg1").cutOff();
     cluster.run(20_000);
     cluster.node("pg1").comeBack();
     cluster.run(20_000);
@@ -75,7 +75,7 @@ final class LogTranscriptTest {
     cluster.node("pg1").fallSilent();
     cluster.run(30_000);
     assertThat(warnings()).singleElement().asString().endsWith("but its PostgreSQL answers");
-    cluster.node("pg1").server.crash();
+    cluster.node("pg1").crash();
     cluster.run(10_000);
     assertThat(warnings())
         .anyMatch(line -> line.matches(".*writes stopped for (\\d+ ms|\\d\\.\\d s)"));
@@ -83,8 +83,8 @@ final class LogTranscriptTest {
 
   @Test
   void aLongOutageIsToldOnceAndCountedInFull() {
-    cluster.node("pg3").server.reachable(false);
-    cluster.node("pg1").server.reachable(false);
+    cluster.node("pg3").cutOff();
+    cluster.node("pg1").cutOff();
     cluster.run(30_000);
     assertThat(warnings()).filteredOn(line -> line.contains("no working primary")).hasSize(1);
     cluster.node("pg3").comeBack();
@@ -94,7 +94,7 @@ final class LogTranscriptTest {
 
   @Test
   void aManagerThatHeardNoAgentNamesNoGap() {
-    List.of("pg1", "pg2", "pg3").forEach(node -> cluster.node(node).server.reachable(false));
+    List.of("pg1", "pg2", "pg3").forEach(node -> cluster.node(node).cutOff());
     cluster.run(30_000);
     List.of("pg2", "pg3").forEach(node -> cluster.node(node).comeBack());
     cluster.run(10_000);

@@ -1,4 +1,4 @@
-package dev.primacy.core.scenario;
+package dev.primacy.simulation.transcript;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -75,7 +75,7 @@ final class ScenarioTest {
         return founded(Policy.QUORUM, words);
       }
       case "leased" -> {
-        return founded(Policy.ASYNC.withLease(LeaseTerms.DEFAULT).withLossBound(1300), words);
+        return founded(Policy.ASYNC.withLease(LeaseTerms.DEFAULT).withLossBound(1_300_000), words);
       }
       case "until" ->
           must(
@@ -103,19 +103,19 @@ final class ScenarioTest {
     }
     switch (what) {
       case "leads" -> cluster.lead(who);
-      case "crashes" -> cluster.node(who).server.crash();
-      case "crashes with unsent WAL" -> cluster.node(who).server.crashWithUnsentWal();
+      case "crashes" -> cluster.node(who).crash();
+      case "crashes with unsent WAL" -> cluster.node(who).crashWithUnsentWal();
       case "is wanted as primary" -> cluster.switchTo(who);
-      case "never stops" -> cluster.node(who).server.neverStops();
-      case "is cut off" -> cluster.node(who).server.reachable(false);
+      case "never stops" -> cluster.node(who).ignoreStop();
+      case "is cut off" -> cluster.node(who).cutOff();
       case "is firewalled" -> cluster.node(who).firewall();
       case "is back" -> cluster.node(who).comeBack();
       case "has a silent agent" -> cluster.node(who).fallSilent();
       case "restarts its agent" -> cluster.node(who).restartAgent(true);
       case "loses its state file" -> cluster.node(who).restartAgent(false);
-      case "cannot be promoted" -> cluster.node(who).server.refusePromotion();
-      case "cannot be rewound" -> cluster.node(who).server.refuseRewind();
-      case "loses its data" -> cluster.node(who).server.loseData();
+      case "cannot be promoted" -> cluster.node(who).refusePromotion();
+      case "cannot be rewound" -> cluster.node(who).refuseRewind();
+      case "loses its data" -> cluster.node(who).loseData();
       default -> throw new IllegalArgumentException("unknown sentence: " + who + " " + what);
     }
   }

@@ -1,4 +1,4 @@
-package dev.primacy.core.scenario;
+package dev.primacy.simulation.transcript;
 
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.events.NodeEvents;
@@ -12,6 +12,8 @@ import dev.primacy.core.node.NodeControllerResult;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.simulation.postgres.SimulatedHost;
+import dev.primacy.simulation.postgres.SimulatedServer;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -19,28 +21,36 @@ import java.util.function.Consumer;
 final class ScenarioNode {
 
   private static final int MOST_STEPS = 20;
+  private static final int RECORD_BYTES = 8000; // far more than markers and checkpoints add
 
   final NodeId id;
-  final ScenarioServer server;
+  final SimulatedHost host;
+  private final Runnable settleServers;
   private final NodeSettings settings;
   private final Consumer<String> diary;
   private final NodeEvents events;
   private String said = "";
   private NodeController agent;
+  private SimulatedServer server;
   private long agentIncarnation = 1;
   private boolean speaks = true;
   private boolean firewalled;
+  private boolean reachable = true;
+  private boolean refusesPromotion;
+  private boolean refusesRewind;
+  private boolean ignoresStop;
 
+  /**
+   * @param settleServers lets all servers finish what an action has begun
+   */
   ScenarioNode(
-      NodeId id,
-      NodeSettings settings,
-      ScenarioServer server,
-      Consumer<String> diary,
-      NodeEvents events) {
+      SimulatedHost host, Runnable settleServers, Consumer<String> diary, NodeEvents events) {
     this.events = events;
-    this.id = id;
-    this.settings = settings;
-    this.server = server;
+    this.id = host.id();
+    this.settings = NodeSettings.at(id.name());
+    this.host = host;
+    this.settleServers = settleServers;
+    this.server = new SimulatedServer(host);
     this.diary = diary;
     agent =
         new NodeController(
@@ -51,7 +61,54 @@ final class ScenarioNode {
   void restartAgent(boolean withMemory) {
     AgentMemory memory = withMemory ? agent.memory() : AgentMemory.UNENROLLED;
     agent = new NodeController(id, settings, memory, agent.lease(), ++agentIncarnation);
-    server.watchedByAnotherAgent();
+    server = new SimulatedServer(host);
+  }
+
+  void writeIfPrimary() {
+    if (host.takesWrites()) {
+      host.load(RECORD_BYTES);
+    }
+  }
+
+  void crash() {
+    host.killServer();
+    settleServers.run();
+  }
+
+  /** The server dies before its last WAL has reached any other node. */
+  void crashWithUnsentWal() {
+    boolean wasReachable = reachable;
+    reachable = false;
+    host.load(RECORD_BYTES);
+    settleServers.run();
+    reachable = wasReachable;
+    crash();
+  }
+
+  void loseData() {
+    host.wipe();
+    settleServers.run();
+  }
+
+  void refusePromotion() {
+    refusesPromotion = true;
+  }
+
+  /** Makes a rewind fail and leave no usable data. */
+  void refuseRewind() {
+    refusesRewind = true;
+  }
+
+  void ignoreStop() {
+    ignoresStop = true;
+  }
+
+  void cutOff() {
+    reachable = false;
+  }
+
+  boolean isReachable() {
+    return reachable;
   }
 
   void fallSilent() {
@@ -61,7 +118,7 @@ final class ScenarioNode {
   /** Makes the node unreachable: every connection to it is refused. */
   void firewall() {
     firewalled = true;
-    server.reachable(false);
+    reachable = false;
   }
 
   boolean isFirewalled() {
@@ -72,11 +129,11 @@ final class ScenarioNode {
   void comeBack() {
     speaks = true;
     firewalled = false;
-    server.reachable(true);
+    reachable = true;
   }
 
   boolean speaks() {
-    return speaks && server.isReachable();
+    return speaks && reachable;
   }
 
   void offer(Order order, MonoTime now) {
@@ -92,6 +149,7 @@ final class ScenarioNode {
   void act(Consumer<AgentReport> publish, MonoTime now) {
     Optional<LocalEffect> last = Optional.empty();
     for (int i = 0; i < MOST_STEPS; i++) {
+      server.noteGoal(agent.memory().goal());
       LocalFacts facts = server.observe();
       NodeControllerResult step = agent.next(facts, now);
       events.see(agent.report(facts, now), step, now);
@@ -104,7 +162,8 @@ final class ScenarioNode {
         }
         case NodeControllerResult.Remember(AgentMemory memory) -> remember(memory);
         case NodeControllerResult.Do(LocalEffect effect) -> {
-          boolean done = server.perform(effect);
+          boolean done = perform(effect);
+          settleServers.run();
           agent.performed(effect, facts);
           sayOnce(id + " " + say(effect) + (done ? "" : ": failed"));
           if (!done || last.filter(effect::equals).isPresent()) {
@@ -115,6 +174,18 @@ final class ScenarioNode {
       }
     }
     throw new IllegalStateException(id + " does not come to rest");
+  }
+
+  private boolean perform(LocalEffect effect) {
+    return switch (effect) {
+      case LocalEffect.Promote _ when refusesPromotion -> false;
+      case LocalEffect.StopCleanly _ when ignoresStop -> true;
+      case LocalEffect.Rewind _ when refusesRewind -> {
+        host.wipe();
+        yield false;
+      }
+      default -> server.perform(effect);
+    };
   }
 
   /** Writes a line once, even if the agent tries the same thing again and again. */
