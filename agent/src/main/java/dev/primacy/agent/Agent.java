@@ -5,7 +5,6 @@ import dev.primacy.agent.health.HealthChecks;
 import dev.primacy.agent.othertools.OtherToolsWatch;
 import dev.primacy.agent.role.RoleWatch;
 import dev.primacy.agent.server.LocalPostgres;
-import dev.primacy.agent.server.ServerGate;
 import dev.primacy.agent.verify.BackupVerifier;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
@@ -41,6 +40,7 @@ import dev.primacy.postgres.PostgresPrerequisites;
 import dev.primacy.postgres.config.DebianCluster;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.tls.TlsFiles;
 import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.OrderMapper;
@@ -85,7 +85,7 @@ public final class Agent implements AutoCloseable {
 
   private final AgentSettings settings;
   private final AgentStateFile stateFile;
-  private final ServerGate server;
+  private final LocalPostgres server;
   private final LeaseTimer leases;
   private final Optional<HostWatchdog> watchdog;
   private final AgentLoopThread loop;
@@ -131,22 +131,21 @@ public final class Agent implements AutoCloseable {
             inspected -> sendToAll(link -> link.answer(inspected)));
     stateFile = AgentStateFile.open(postgres.stateDir(), settings.cluster(), settings.node());
     server =
-        new ServerGate(
-            new LocalPostgres(
-                postgres,
-                this::wakeLoop,
-                settings.settings().acknowledge(),
-                took -> metrics.time(AgentMetric.COMMIT, took)));
+        new LocalPostgres(
+            postgres,
+            this::wakeLoop,
+            settings.settings().acknowledge(),
+            took -> metrics.time(AgentMetric.COMMIT, took));
     peerProber =
         new PeerProber(
             answered -> sendToAll(link -> link.answer(answered)),
-            node -> server.postgres().refusesCertificateOf(node),
+            server::refusesCertificateOf,
             metrics);
     configurationResponder =
         new ConfigurationResponder(
             server, readHostFile, answer -> sendToAll(link -> link.answer(answer)));
-    server.postgres().setOwnNode(settings.node());
-    server.postgres().prepareTls();
+    server.setOwnNode(settings.node());
+    server.prepareTls();
     InstrumentedLocalServer measured = new InstrumentedLocalServer(server, metrics);
     long instance = new SecureRandom().nextLong();
     LeaseFile file = new LeaseFile(postgres.stateDir());
@@ -157,14 +156,14 @@ public final class Agent implements AutoCloseable {
     verifier =
         new BackupVerifier(
             new BackupVerifier.Host(
-                () -> server.postgres().settings(),
+                server::settings,
                 BackupVerifier.directoryIn(
                     settings.scratchDir().orElse(ReplacementPaths.of(postgres).spareRoom()),
                     settings.cluster(),
                     settings.node()),
                 () -> primary,
                 path -> path.toFile().getUsableSpace()));
-    leases = new LeaseTimer(file, () -> server.postgres().quit());
+    leases = new LeaseTimer(file, server::quit);
 
     watchdog = settings.watchdog().map(given -> new HostWatchdog(given, controller.lease()));
     loop =
@@ -175,7 +174,7 @@ public final class Agent implements AutoCloseable {
             leases,
             watchdog,
             this::publish,
-            new FollowerCheck(() -> server.postgres().settings(), this::post)::ask,
+            new FollowerCheck(server::settings, this::post)::ask,
             () -> ended.complete(new End("its state file has appeared", true)),
             onIteration);
     Hello hello =
@@ -241,7 +240,7 @@ public final class Agent implements AutoCloseable {
    */
   private AgentMemory loadMemory(Path directory) throws IOException {
     AgentMemory memory = stateFile.load();
-    server.postgres().configuration().load(memory);
+    server.configuration().load(memory);
     if (!memory.enrolled()) {
       LOGGER.info(
           "no state file in {}: this is a new node, or a volume is mounted late; if the file"
@@ -297,9 +296,9 @@ public final class Agent implements AutoCloseable {
               .formatted(settings.node(), settings.cluster()));
       return;
     }
-    server.postgres().reconfigure(changed.get().postgres());
+    server.reconfigure(changed.get().postgres());
     nodeSettings = settings.withReloadable(changed.get()).settings();
-    server.postgres().mayAcknowledge(nodeSettings.acknowledge());
+    server.mayAcknowledge(nodeSettings.acknowledge());
     role.reconfigure(changed.get().onRoleChange());
     wakeLoop();
     LOGGER.info("{} has read its configuration file again", settings.node());
@@ -312,7 +311,7 @@ public final class Agent implements AutoCloseable {
   /** Reports that a changed configuration file was refused, until a better one is read. */
   public void refuseConfiguration(String problem) {
     LOGGER.warn("the configuration file of {} has changed: {}", settings.node(), problem);
-    server.postgres().refuseConfiguration(problem);
+    server.refuseConfiguration(problem);
     wakeLoop();
   }
 
@@ -347,7 +346,7 @@ public final class Agent implements AutoCloseable {
    * {@link #close} if this host shuts down.
    */
   public void leaveHost() throws Exception {
-    if (!server.isOpen()) {
+    if (!server.gate().allows(ChangeKind.SHUTDOWN)) {
       return;
     }
     LOGGER.info("{} leaves this host, because it shuts down", settings.node());
@@ -364,7 +363,7 @@ public final class Agent implements AutoCloseable {
 
   /** Tells the managers, so that commits do not wait their whole fallback time for this node. */
   private void announceHostShutdown() throws IOException {
-    server.postgres().announceHostShutdown();
+    server.announceHostShutdown();
     wakeLoop();
     var _ =
         await(
@@ -384,7 +383,7 @@ public final class Agent implements AutoCloseable {
     LOGGER.error(
         "the managers have not confirmed that the agent may disarm the watchdog, so PostgreSQL is"
             + " stopped and writes fail until a primary is chosen again");
-    server.postgres().quit();
+    server.quit();
     if (!await(FOR_SERVER_END, this::isDisarmed)) {
       LOGGER.error("PostgreSQL does not end, so the watchdog will reset this host");
     }
@@ -420,7 +419,7 @@ public final class Agent implements AutoCloseable {
   }
 
   private void requestCommit() {
-    commits.request();
+    server.gate().runUnchecked(ChangeKind.TEST_COMMITS, commits::request);
   }
 
   private void post(AgentEvent event) {
@@ -448,7 +447,7 @@ public final class Agent implements AutoCloseable {
         Address.parse(
             confirmation.getReplicationAddressesOrDefault(
                 confirmation.getStanding().getPrimary(), ""));
-    server.postgres().setNodes(confirmation.getReplicationAddressesMap());
+    server.setNodes(confirmation.getReplicationAddressesMap());
     lastReport
         .map(latest -> latest.report().memory().accepted().generation())
         .ifPresent(obeyed ->
@@ -470,7 +469,6 @@ public final class Agent implements AutoCloseable {
     if (message.hasOrder()) {
       var order = message.getOrder();
       server
-          .postgres()
           .configuration()
           .offer(
               OrderMapper.read(order.getStamp()),
@@ -487,8 +485,10 @@ public final class Agent implements AutoCloseable {
     if (message.hasReload()) {
       configurationResponder.handle(message.getReload());
     }
-    if (message.hasVerify() && server.isOpen()) {
-      verifier.start(message.getVerify());
+    if (message.hasVerify()) {
+      server
+          .gate()
+          .runUnchecked(ChangeKind.TEST_COMMITS, () -> verifier.start(message.getVerify()));
       wakeLoop();
     }
     if (message.hasCancelVerification()) {
@@ -505,7 +505,7 @@ public final class Agent implements AutoCloseable {
         lastReport
             .filter(latest -> latest.report().server() instanceof ObservedServer.Standby)
             .isPresent();
-    if (isStandby && server.isOpen() && server.postgres().endCleanly(incarnation)) {
+    if (isStandby && server.endCleanly(incarnation)) {
       LOGGER.info("{} restarts PostgreSQL, as an operator has requested", settings.node());
     }
   }
@@ -528,12 +528,10 @@ public final class Agent implements AutoCloseable {
   }
 
   private void publish(AgentReport made) {
-    if (!server.isOpen()) {
+    if (!server.gate().allows(ChangeKind.TEST_COMMITS)) {
       verifier.cancel(verifier.known().getOwn().getId()); // it would commit on the primary
     }
-    server
-        .postgres()
-        .remoteApply(made.memory().goal().asPrimary().map(Goal.BePrimary::remoteApply));
+    server.remoteApply(made.memory().goal().asPrimary().map(Goal.BePrimary::remoteApply));
     AgentReport report = made.with(nodeSettings); // a reload may have changed the tags
 
     ServerDetails.Builder observed = server.details().toBuilder();

@@ -180,7 +180,7 @@ final class AgentLoopThread implements Runnable {
 
   /** Observes the server, and lets the watchdog follow. Others may call it once this has ended. */
   LocalFacts observe() {
-    LocalFacts facts = server.observe();
+    LocalFacts facts = server.observeAndMaintain();
     return watchdog
         .map(device -> facts.withWatchdog(device.follow(loop.memory(), facts.server())))
         .orElse(facts);

@@ -1,6 +1,6 @@
 package dev.primacy.agent;
 
-import dev.primacy.agent.server.ServerGate;
+import dev.primacy.agent.server.LocalPostgres;
 import dev.primacy.api.v1.AdoptionPlanned;
 import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.CheckConfiguration;
@@ -22,13 +22,13 @@ final class ConfigurationResponder {
   private static final int MAX_CONCURRENT = 16;
   private static final Duration RELOAD_LIMIT = Duration.ofSeconds(4);
 
-  private final ServerGate server;
+  private final LocalPostgres server;
   private final Runnable readHostFile;
   private final Consumer<AgentMessage.Builder> answers;
   private final Semaphore permits = new Semaphore(MAX_CONCURRENT);
 
   ConfigurationResponder(
-      ServerGate server, Runnable readHostFile, Consumer<AgentMessage.Builder> answers) {
+      LocalPostgres server, Runnable readHostFile, Consumer<AgentMessage.Builder> answers) {
     this.server = server;
     this.readHostFile = readHostFile;
     this.answers = answers;
@@ -38,10 +38,7 @@ final class ConfigurationResponder {
     answer(() ->
         AgentMessage.newBuilder()
             .setChecked(
-                server
-                    .postgres()
-                    .check(ConfigurationMapper.read(question.getConfiguration()))
-                    .toBuilder()
+                server.check(ConfigurationMapper.read(question.getConfiguration())).toBuilder()
                     .setQuestion(question.getQuestion())));
   }
 
@@ -51,7 +48,7 @@ final class ConfigurationResponder {
             .setPlanned(
                 AdoptionPlanned.newBuilder()
                     .setQuestion(question.getQuestion())
-                    .setPlan(server.postgres().planAdoption(question))));
+                    .setPlan(server.planAdoption(question))));
   }
 
   void handle(ReloadHost question) {

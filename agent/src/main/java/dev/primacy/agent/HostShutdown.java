@@ -103,7 +103,9 @@ public final class HostShutdown {
       leases.keep(Optional.empty());
     }
     boolean ended =
-        begun && Deadline.in(FOR_STOP).await(INTERVAL, () -> hasEnded(server.observe().server()));
+        begun
+            && Deadline.in(FOR_STOP)
+                .await(INTERVAL, () -> hasEnded(server.observeAndMaintain().server()));
     LOGGER.info("PostgreSQL {}", ended ? "has stopped" : "still runs; systemd will end it");
   }
 

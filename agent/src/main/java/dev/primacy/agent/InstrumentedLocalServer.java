@@ -30,8 +30,13 @@ final class InstrumentedLocalServer implements LocalServer {
 
   @Override
   public LocalFacts observe() {
+    return server.observe();
+  }
+
+  @Override
+  public LocalFacts observeAndMaintain() {
     long since = System.nanoTime();
-    LocalFacts facts = server.observe();
+    LocalFacts facts = server.observeAndMaintain();
     metrics.time(AgentMetric.LOOK, Duration.ofNanos(System.nanoTime() - since));
     return facts;
   }

@@ -21,7 +21,7 @@ final class InstrumentedLocalServerTest {
   @Test
   void observationsAreTimed() {
     InstrumentedLocalServer server = new InstrumentedLocalServer(new Dutiful(true), metrics);
-    assertThat(server.observe()).isEqualTo(FactsBuilder.facts().build());
+    assertThat(server.observeAndMaintain()).isEqualTo(FactsBuilder.facts().build());
     assertThat(page().value("primacy_agent_look_seconds_count", NODE.formatted("", "")))
         .isEqualTo(1);
   }

@@ -11,6 +11,7 @@ import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.WalOriginals;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.IntactWal;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.ConnInfo;
@@ -44,6 +45,7 @@ final class ClosedStandbyCheck {
   private final BackgroundTask examination = BackgroundTask.named("closed-standby");
   private long incarnation;
   private long lockedIncarnation;
+  private long toExamine; // an incarnation, or 0
   private String progress = "";
 
   ClosedStandbyCheck(LocalInstance instance, IncarnationObservations observations) {
@@ -77,7 +79,7 @@ final class ClosedStandbyCheck {
     }
     Optional<Position> end = observations.closedEnd(running);
     if (end.isEmpty()) {
-      examination.start(BEFORE_NEXT, () -> examine(running.incarnation()));
+      toExamine = running.incarnation();
       return Optional.of(new ObservedServer.Unresponsive(LOCKED));
     }
     return Optional.of(detached(end.get()));
@@ -99,7 +101,7 @@ final class ClosedStandbyCheck {
         progress = now;
         examination.postpone(STALL_TIMEOUT);
       }
-      examination.start(BEFORE_NEXT, () -> examine(running.incarnation()));
+      toExamine = running.incarnation();
     }
     if (end.isEmpty()) {
       return Optional.empty();
@@ -125,9 +127,25 @@ final class ClosedStandbyCheck {
         false);
   }
 
+  /**
+   * Begins to search for the end of the WAL, if the last observation lacked it. That may correct a
+   * history file.
+   */
+  void examineIfDue() {
+    long wanted = toExamine;
+    toExamine = 0;
+    if (wanted != 0) {
+      examination.start(
+          BEFORE_NEXT, () -> instance.gate().runUnchecked(ChangeKind.NOTES, () -> examine(wanted)));
+    }
+  }
+
   private void examine(long forIncarnation) {
     try {
-      IntactWal.end(instance.config(), new WalOriginals(instance)::keep, Deadline.in(LIMIT))
+      IntactWal.end(
+              instance.config(),
+              new WalOriginals(instance)::keep,
+              Deadline.in(LIMIT, () -> !instance.gate().allows(ChangeKind.NOTES)))
           .ifPresent(end -> observations.closedAt(forIncarnation, end));
     } catch (IOException e) {
       // The next attempt follows. Until then the server counts as one that does not answer.

@@ -2,6 +2,8 @@ package dev.primacy.monitor;
 
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.gate.ChangeGate;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
@@ -55,22 +57,22 @@ final class LocalCommitProbe implements AutoCloseable {
     this.committed = committed;
   }
 
-  /**
-   * Begins the next commit if it is due and none is in progress.
-   *
-   * @return how long the commit in progress has been waiting, in milliseconds; 0 if there is none
-   */
-  long probeIfDue(long forIncarnation) {
+  /** Returns how long the commit in progress has been waiting; 0 if there is none. */
+  long measureWaitMillis(long forIncarnation) {
+    Long since = committingSince;
+    return since == null || forIncarnation != incarnation
+        ? 0
+        : waited.observe(since, System.nanoTime()).toMillis();
+  }
+
+  /** Begins the next commit if it is due and none is in progress. */
+  void probeIfDue(long forIncarnation, ChangeGate gate) {
     if (forIncarnation != incarnation) {
       close();
       incarnation = forIncarnation;
     }
-    Long since = committingSince;
-    if (since != null) {
-      return waited.observe(since, System.nanoTime()).toMillis();
-    }
-    commits.start(PAUSE, this::commit);
-    return 0;
+
+    commits.start(PAUSE, () -> gate.runUnchecked(ChangeKind.TEST_COMMITS, this::commit));
   }
 
   private void commit() {

@@ -22,6 +22,9 @@ import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.disk.DataMountCheck;
 import dev.primacy.postgres.disk.DataMover;
 import dev.primacy.postgres.disk.UnloggedHints;
+import dev.primacy.postgres.gate.AgentMode;
+import dev.primacy.postgres.gate.ChangeGate;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.process.RunningProcesses;
 import dev.primacy.postgres.session.Checkpoints;
@@ -70,6 +73,8 @@ public final class LocalFactsCollector implements AutoCloseable {
   // The incarnations of the server for which these notes are up to date.
   private long volumeNoted = -1;
   private long hintsNoted;
+  private boolean moveInterrupted;
+  private @Nullable ServerState lastState;
   private TwinTimelines twins;
   private ReplayMeter replay = new ReplayMeter();
   private final ServerDetails.Builder details = ServerDetails.newBuilder();
@@ -108,15 +113,23 @@ public final class LocalFactsCollector implements AutoCloseable {
     return details.build();
   }
 
-  /** Returns the current facts. */
+  /** Returns the current facts, and changes nothing. */
   public LocalFacts collect() {
     details.clear();
+    lastState = null;
+    moveInterrupted = false;
     try {
-      Optional<String> unmounted = noteVolume();
+      // Files below a file system that is not mounted are not this node's data.
+      Optional<String> unmounted =
+          instance.directory().token().isEmpty() ? volume.missing() : Optional.empty();
       if (unmounted.isPresent()) {
         return without(new ObservedServer.Unusable(unmounted.get()));
       }
-      DataMover.of(instance.config()).recover();
+      DataMover mover = DataMover.of(instance.config());
+      moveInterrupted = mover.isInterrupted();
+      if (moveInterrupted && !mover.isOccupied()) {
+        return without(new ObservedServer.Absent());
+      }
       return switch (instance.directory().contents()) {
         case DataDirectory.Contents.Nothing _ -> without(new ObservedServer.Absent());
         case DataDirectory.Contents.Foreign foreign ->
@@ -124,7 +137,7 @@ public final class LocalFactsCollector implements AutoCloseable {
         case DataDirectory.Contents.Data data ->
             instance.directory().isBeingBootstrapped()
                 ? without(new ObservedServer.Absent())
-                : withData(data.systemId());
+                : addStoredTimeline(withData(data.systemId()));
       };
     } catch (IOException e) {
       if (String.valueOf(e.getMessage()).contains(NO_FILE_HANDLES)) {
@@ -138,18 +151,70 @@ public final class LocalFactsCollector implements AutoCloseable {
     }
   }
 
+  /** The managers need it to find out what an operator has done in a pause. */
+  private LocalFacts addStoredTimeline(LocalFacts facts) {
+    try {
+      return instance.gate().mode() == AgentMode.PAUSED && facts.token().isPresent()
+          ? facts.withStoredTimeline(instance.directory().history().newest().current())
+          : facts;
+    } catch (IOException e) {
+      return facts.withTrouble("cannot check the paused server: " + e.getMessage());
+    }
+  }
+
   /**
-   * Describes a file system of the data that is not mounted. Any files there are then not this
-   * node's data.
+   * Saves what the last facts rest on, which must be done before they are reported. If that
+   * corrects a file, it returns new facts.
    */
-  private Optional<String> noteVolume() throws IOException {
-    if (instance.directory().token().isEmpty()) {
-      return volume.missing();
+  public LocalFacts saveNotes(LocalFacts seen) {
+    ChangeGate gate = instance.gate();
+    try {
+      LocalFacts facts =
+          moveInterrupted && gate.run(ChangeKind.ROLE, DataMover.of(instance.config())::recover)
+              ? collect()
+              : seen;
+      return facts.systemId().isPresent()
+              && gate.call(ChangeKind.NOTES, () -> writeNotes(facts)).orElse(false)
+          ? collect()
+          : facts;
+    } catch (IOException | SQLException e) {
+      return without(new ObservedServer.Unusable(FailureText.of(e)));
     }
-    if (volumeNoted != observations.incarnation() && volume.remember(instance.directory())) {
-      volumeNoted = observations.incarnation();
+  }
+
+  /** Returns whether the standby's history has changed by that. */
+  private boolean writeNotes(LocalFacts facts) throws IOException {
+    DataDirectory directory = instance.directory();
+    long incarnation = facts.incarnation();
+    if (volumeNoted != incarnation && facts.token().isPresent() && volume.remember(directory)) {
+      volumeNoted = incarnation;
     }
-    return Optional.empty();
+    if (hintsNoted != incarnation
+        && lastState != null
+        && new UnloggedHints(instance.config()).note(lastState)) {
+      hintsNoted = incarnation;
+    }
+    if (facts.storedTimeline().isPresent()) {
+      directory.history().saveIds(facts.storedTimeline().get().number());
+    }
+    switch (facts.server()) {
+      case ObservedServer.Standby standby -> {
+        return twins.expose(standby.end().timeline().number(), new WalOriginals(instance)::keep);
+      }
+      case ObservedServer.Primary primary -> twins.forget(primary.lineage().current().number());
+      case ObservedServer.Down(var _, var cleanEnd) when cleanEnd.isPresent() ->
+          directory.history().saveIds(cleanEnd.get().timeline().number());
+      default -> new StandbyNote(directory).saveDivergence();
+    }
+    return false;
+  }
+
+  /** Begins the background work whose results later observations read. */
+  public void startProbes(LocalFacts facts) {
+    closed.examineIfDue();
+    if (facts.server() instanceof ObservedServer.Primary) {
+      commits.probeIfDue(facts.incarnation(), instance.gate());
+    }
   }
 
   static LocalFacts without(ObservedServer server) {
@@ -203,10 +268,7 @@ public final class LocalFactsCollector implements AutoCloseable {
       state.streamingReceiver().ifPresent(pid -> watchReceiver(running.get(), pid));
       ObservedServer server = state.inRecovery() ? standby(state) : primary(state);
       noteDetails(state, server);
-      if (hintsNoted != observations.incarnation()
-          && new UnloggedHints(instance.config()).note(state)) {
-        hintsNoted = observations.incarnation();
-      }
+      lastState = state;
       return new ServerObservation(server, state.settings().fsync(), observations.trouble(state));
     } catch (SQLException e) {
       if (!running.get().isAlive()) {
@@ -254,7 +316,7 @@ public final class LocalFactsCollector implements AutoCloseable {
 
   private ObservedServer primary(ServerState state) throws IOException {
     int timeline = state.timeline().orElse(Timeline.FIRST.number());
-    twins.forget(timeline);
+
     Lsn flushed = WalEndFinder.flushed(instance.directory(), state);
     List<ObservedServer.Walsender> walsenders = new ArrayList<>();
     silent.observe(state.walsenders(), System.nanoTime());
@@ -268,7 +330,7 @@ public final class LocalFactsCollector implements AutoCloseable {
         observations.loaded(),
         marker.acknowledged(observations.incarnation()),
         walsenders,
-        commits.probeIfDue(observations.incarnation()),
+        commits.measureWaitMillis(observations.incarnation()),
         checkpoints.completed(observations.incarnation()),
         oldestWal.before(state.flushed(), state.settings().segmentBytes()),
         state.settings().applyDelayMillis() > 0);
@@ -301,7 +363,7 @@ public final class LocalFactsCollector implements AutoCloseable {
       return new ObservedServer.Unresponsive("no WAL file contains the end of its WAL");
     }
     int timeline = end.get().timeline().number();
-    twins.expose(timeline, new WalOriginals(instance)::keep);
+
     Lineage lineage = instance.directory().history().lineage(timeline);
     Optional<ObservedServer.Upstream> upstream = upstream(state);
     return new ObservedServer.Standby(

@@ -43,7 +43,7 @@ public final class ServerObserver implements AutoCloseable {
   private final ObserverSession session;
   private final OldestWal oldestWal;
   private final ServerDetails.Builder details = ServerDetails.newBuilder();
-  private boolean accepted;
+
   private long volumeNoted = -1; // the incarnation of the server
 
   public ServerObserver(LocalServerSettings config) {
@@ -81,12 +81,13 @@ public final class ServerObserver implements AutoCloseable {
     }
   }
 
-  /**
-   * Lets it remember the disks of the data. Before the managers accept the agent, they may be the
-   * wrong ones.
-   */
-  public void noteAccepted() {
-    accepted = true;
+  /** Saves in the state directory on which disks the observed data lie. */
+  public void rememberDisks(LocalFacts facts) {
+    if (facts.systemId().isPresent()
+        && volumeNoted != facts.incarnation()
+        && volume.remember(directory)) {
+      volumeNoted = facts.incarnation();
+    }
   }
 
   private LocalFacts withData(long systemId) throws IOException {
@@ -94,9 +95,7 @@ public final class ServerObserver implements AutoCloseable {
     ObservedServer server = new ObservedServer.Down(false);
     boolean fsync = false;
     long incarnation = running.map(Postmaster::incarnation).orElse(0L);
-    if (accepted && volumeNoted != incarnation && volume.remember(directory)) {
-      volumeNoted = incarnation;
-    }
+
     try {
       if (running.isEmpty()) {
         session.close();

@@ -47,6 +47,7 @@ public final class NodeStatusMapper {
     Node node = view.state().nodes().find(id).orElseThrow();
     NodeObservations observations = view.observations(id);
     DisplayedNode shown = DisplayedNode.of(view, id);
+    boolean stillChanges = !detailsOf(id, details).getUnfinishedChange().isEmpty();
     NodeStatus.Builder builder =
         NodeStatus.newBuilder()
             .setName(id.name())
@@ -56,7 +57,7 @@ public final class NodeStatusMapper {
             .setState(shown.state().name().toLowerCase(Locale.ROOT))
             .setVerdict(ApiEnums.VERDICT.write(shown.verdict()))
             .setObserved(view.state().isObserved(id))
-            .setLettingGo(isLettingGo(view, id))
+            .setLettingGo(isLettingGo(view, id) || (stillChanges && view.state().isObserved()))
             .setSyncStandby(isAcknowledger(view, id));
     node.grant().ifPresent(a -> builder.setSyncStandbyGrant(a.number()));
     node.rebuild()
@@ -68,7 +69,7 @@ public final class NodeStatusMapper {
           AgentReport report = h.report();
           builder
               .setPromisedEpoch(report.promised().number())
-              .setAgentPaused(isPaused(view.state(), report))
+              .setAgentPaused(isPaused(view.state(), report) && !stillChanges)
               .setReportedMillisAgo(Math.max(0, view.now().millisSince(h.at())))
               .setIncarnation(report.facts().incarnation())
               .setDetails(

@@ -4,6 +4,8 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.gate.ChangeGate;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.process.BackgroundTask;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -85,9 +87,10 @@ public final class CloneSlots {
    *
    * @param end the end of this node's WAL; a slot stays until its source has hardly more
    */
-  public void releaseIfDue(Lsn end) {
+  public void releaseIfDue(Lsn end, ChangeGate gate) {
     if (Files.exists(slotsFile)) {
-      releases.start(PAUSE, () -> releaseSoon(end));
+      releases.start(
+          PAUSE, () -> gate.runUnchecked(ChangeKind.WAL_RETENTION, () -> releaseSoon(end)));
     }
   }
 

@@ -62,6 +62,10 @@ public final class ReplayUnblocker {
     this.acknowledges = acknowledges;
   }
 
+  public boolean acknowledges() {
+    return acknowledges;
+  }
+
   public void mayAcknowledge(boolean may) {
     acknowledges = may;
   }

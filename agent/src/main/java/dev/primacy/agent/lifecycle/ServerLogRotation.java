@@ -5,6 +5,8 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import dev.primacy.agent.copy.CopySpace;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.gate.ChangeGate;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.process.BackgroundTask;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -54,9 +56,9 @@ public final class ServerLogRotation {
   }
 
   /** Begins to move the content to a second file if there is too much. */
-  public void rotateIfNeeded() {
+  public void rotateIfNeeded(ChangeGate gate) {
     if (logFile.toFile().length() > largest) {
-      rotations.start(PAUSE, this::rotate);
+      rotations.start(PAUSE, () -> gate.runUnchecked(ChangeKind.STATE_DIRECTORY, this::rotate));
     }
   }
 

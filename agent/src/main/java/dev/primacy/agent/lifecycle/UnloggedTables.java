@@ -10,6 +10,7 @@ import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.disk.UnloggedFiles;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -108,7 +109,12 @@ public final class UnloggedTables {
       } finally {
         instance.setQueryTimeout(instance.config().times().observation());
       }
-      task.start(AFTER_FAILURE, () -> tidy(kept, isPrimary));
+      task.start(
+          AFTER_FAILURE,
+          () ->
+              instance
+                  .gate()
+                  .runUnchecked(ChangeKind.UNLOGGED_TABLES, () -> tidy(kept, isPrimary)));
     }
   }
 

@@ -4,7 +4,10 @@ import dev.primacy.agent.copy.CopySource;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.Findings;
+import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.gate.ChangeGate;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.postgres.session.SqlText;
@@ -64,6 +67,7 @@ public final class CatalogReconciler implements AutoCloseable {
   private final EpochMarkerTable marker;
   private final ReplicationRole role;
   private final Findings findings;
+  private final ChangeGate gate;
   private final BackgroundTask checks = BackgroundTask.named("catalog-watch");
   private volatile @Nullable SuperuserSession session;
   private volatile Optional<String> trouble = Optional.empty();
@@ -71,9 +75,10 @@ public final class CatalogReconciler implements AutoCloseable {
   private volatile Optional<Boolean> remoteApply = Optional.empty();
   private int failures; // one check at a time uses it
 
-  public CatalogReconciler(LocalServerSettings config, EpochMarkerTable marker, Findings findings) {
-    this.findings = findings;
-    this.config = config;
+  public CatalogReconciler(LocalInstance instance, EpochMarkerTable marker) {
+    this.gate = instance.gate();
+    this.findings = instance.findings();
+    this.config = instance.config();
     this.marker = marker;
     this.role = new ReplicationRole(config);
   }
@@ -86,14 +91,8 @@ public final class CatalogReconciler implements AutoCloseable {
    */
   public Optional<String> checkIfDue(long forIncarnation) {
     noteIncarnation(forIncarnation);
-    checks.start(PAUSE, () -> check(forIncarnation, false));
+    checks.start(PAUSE, () -> check(forIncarnation));
     return trouble;
-  }
-
-  /** Replaces {@link #checkIfDue} during a pause, and changes nothing. */
-  public void onlyReviewIfDue(long forIncarnation) {
-    noteIncarnation(forIncarnation);
-    checks.start(PAUSE, () -> check(forIncarnation, true));
   }
 
   /** Takes back the findings of a server that is no longer the primary. */
@@ -119,35 +118,21 @@ public final class CatalogReconciler implements AutoCloseable {
     checks.postpone(PAUSE);
   }
 
-  private void check(long forIncarnation, boolean paused) {
+  private void check(long forIncarnation) {
     try {
       SuperuserSession open = open();
       boolean synchronous = open.one(IS_SYNCHRONOUS, row -> row.getBoolean(1));
       findings.publish(WRITERS, synchronous ? UnprotectedWriters.find(open) : List.of());
-      if (paused) {
+      if (!gate.run(ChangeKind.CATALOG, () -> restore(open, forIncarnation))) {
+        trouble = Optional.empty();
         if (!open.isKept()) {
           closeSession();
         }
-        return;
       }
-      Optional<Boolean> wanted = remoteApply;
-      if (wanted.isPresent()) {
-        RemoteApply.ensure(open, wanted.get());
-      }
-      List<String> found = new ArrayList<>();
-      reviewLogin(open).ifPresent(found::add);
-      role.review(open).ifPresent(found::add);
-      reviewAdminDatabase(open).ifPresent(found::add);
-      reviewOwnDatabase(open, forIncarnation).ifPresent(found::add);
-      Optional<String> all = found.stream().reduce((one, next) -> one + "; also: " + next);
-      if (!all.equals(trouble)) {
-        all.ifPresent(words -> LOGGER.warn("{}", words));
-      }
-      trouble = all;
       failures = 0;
     } catch (SQLException | IOException e) {
       closeSession();
-      if (!paused && ++failures >= FAILURES) {
+      if (++failures >= FAILURES) {
         trouble =
             Optional.of(
                 "what Primacy needs in the database cannot be checked or restored, and a failover"
@@ -159,6 +144,24 @@ public final class CatalogReconciler implements AutoCloseable {
         closeSession(); // it was opened while the watch was closed
       }
     }
+  }
+
+  private void restore(SuperuserSession open, long forIncarnation)
+      throws SQLException, IOException {
+    Optional<Boolean> wanted = remoteApply;
+    if (wanted.isPresent()) {
+      RemoteApply.ensure(open, wanted.get());
+    }
+    List<String> found = new ArrayList<>();
+    reviewLogin(open).ifPresent(found::add);
+    role.review(open).ifPresent(found::add);
+    reviewAdminDatabase(open).ifPresent(found::add);
+    reviewOwnDatabase(open, forIncarnation).ifPresent(found::add);
+    Optional<String> all = found.stream().reduce((one, next) -> one + "; also: " + next);
+    if (!all.equals(trouble)) {
+      all.ifPresent(words -> LOGGER.warn("{}", words));
+    }
+    trouble = all;
   }
 
   private SuperuserSession open() throws SQLException {

@@ -12,6 +12,8 @@ import dev.primacy.core.wal.Position;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.gate.ChangeGate;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.session.SuperuserSession;
 import dev.primacy.postgres.wal.HistoryFiles;
@@ -61,7 +63,6 @@ public final class TimelineWatch {
   private final BackgroundTask search = BackgroundTask.named("archived-timelines");
   private final BackgroundTask upkeep = BackgroundTask.named("history-files");
   private volatile Optional<Run> current = Optional.empty();
-  private volatile boolean paused;
 
   // Only the upkeep task uses these.
   private Optional<Run> kept = Optional.empty();
@@ -89,8 +90,7 @@ public final class TimelineWatch {
   }
 
   /** Begins the work that is due, and does not wait for it. */
-  public void checkIfDue(LocalFacts facts, boolean isPaused) {
-    paused = isPaused;
+  public void checkIfDue(LocalFacts facts) {
     change(
         switch (facts.server()) {
           case ObservedServer.Primary p ->
@@ -163,8 +163,8 @@ public final class TimelineWatch {
 
   private void keep(Run run) {
     try {
-      if (!paused && !kept.equals(Optional.of(run))) {
-        restoreOriginals(run.lineage());
+      if (!kept.equals(Optional.of(run))
+          && instance.gate().run(ChangeKind.ARCHIVE, () -> restoreOriginals(run.lineage()))) {
         skipped.clear();
         kept = Optional.of(run);
       }
@@ -206,12 +206,15 @@ public final class TimelineWatch {
       Deadline deadline = Deadline.in(ArchivedHistories.FOR_FETCH, () -> !isCurrent(run));
       SkippedHistory file =
           skipped.computeIfAbsent(number, _ -> new SkippedHistory(instance, archive, number));
-      if (!archiver.isEmpty() && !paused && isCurrent(run)) {
-        file.advance(
-            run.timeline(),
-            archiver.getFirst(),
-            new Deadline(deadline.atNanos(), () -> paused || !isCurrent(run)));
-        if (file.isUrgent()) {
+      if (!archiver.isEmpty() && isCurrent(run)) {
+        ChangeGate gate = instance.gate();
+        Deadline whileAllowed =
+            new Deadline(
+                deadline.atNanos(), () -> !gate.allows(ChangeKind.ARCHIVE) || !isCurrent(run));
+        if (gate.run(
+                ChangeKind.ARCHIVE,
+                () -> file.advance(run.timeline(), archiver.getFirst(), whileAllowed))
+            && file.isUrgent()) {
           upkeep.postpone(SOON);
         }
       }

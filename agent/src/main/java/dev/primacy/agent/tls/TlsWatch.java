@@ -17,6 +17,7 @@ import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.PostgresTls;
 import dev.primacy.postgres.datadir.TlsDirectory;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.process.BackgroundTask;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -122,7 +123,9 @@ public final class TlsWatch implements AutoCloseable {
       withoutStream = Deadline.in(SHORT_PAUSE);
       checkSoon();
     }
-    rounds.start(findings.isEmpty() ? PAUSE : SHORT_PAUSE, () -> check(unreached));
+    rounds.start(
+        findings.isEmpty() ? PAUSE : SHORT_PAUSE,
+        () -> instance.gate().runUnchecked(ChangeKind.STATE_DIRECTORY, () -> check(unreached)));
   }
 
   private void check(Optional<Address> unreached) {

@@ -65,7 +65,9 @@ final class AdoptedServers {
 
   void takeOver(TestServer... servers) {
     for (TestServer server : servers) {
+      introduce(server);
       server.does(effect(server));
+      server.manage();
     }
   }
 

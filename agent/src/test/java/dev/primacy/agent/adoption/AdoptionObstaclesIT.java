@@ -9,6 +9,7 @@ import dev.primacy.agent.server.TestCluster;
 import dev.primacy.agent.server.TestServer;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.order.Goal;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -55,6 +56,7 @@ class AdoptionObstaclesIT {
       servers.takeOver(a);
       assertThat(a.sql(hash)).isEqualTo(before);
       assertThat(a.sql("show fsync")).isEqualTo("on");
+      a.local.noteGoal(new Goal.Observe(true, true));
       a.does(new LocalEffect.LetGo(true));
       assertThat(a.config.directory().autoConf().value("wal_retrieve_retry_interval")).isEmpty();
     }

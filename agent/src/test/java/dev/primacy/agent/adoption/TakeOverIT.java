@@ -166,6 +166,7 @@ class TakeOverIT {
       assertThat(a.sql(SLOTS))
           .as("the old slot stays until the new one keeps WAL")
           .isEqualTo("a b primacy_b");
+      b.manage();
       b.does(new Clone(a.address(), 5));
       a.does(new Stop());
       for (TestServer server : List.of(a, b)) {
@@ -213,6 +214,7 @@ class TakeOverIT {
       AdoptedServers.reload(b);
       servers.takeOver(a, b);
       servers.attach(b, 2);
+      c.manage();
       c.does(new Clone(a.address(), 3));
       c.does(new StartDetached());
       for (TestServer server : List.of(a, b, c)) {

@@ -55,6 +55,7 @@ class ReplayUnblockerIT {
   void aReaderStaysOnAStandbyThatNeverAcknowledges() throws Exception {
     b.local.close();
     b.local = new LocalPostgres(b.config, () -> {}, false, _ -> {});
+    b.manage();
     try (HeldReplay held = new HeldReplay()) {
       followsWhileBlocked(held);
       TestCluster.await().during(Duration.ofMillis(500)).until(() -> !b.standby().receiving());

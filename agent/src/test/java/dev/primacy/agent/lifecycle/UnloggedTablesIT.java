@@ -8,7 +8,7 @@ import dev.primacy.agent.server.TestCluster;
 import dev.primacy.agent.server.TestServer;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.LocalEffect;
-import dev.primacy.core.order.Goal;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.disk.UnloggedFiles;
@@ -70,7 +70,7 @@ class UnloggedTablesIT {
     a.stopCleanly();
     a.does(new LocalEffect.StartDetached());
     b.does(promotion(b, 2));
-    a.local.noteGoal(new Goal.Paused(Goal.Paused.Serving.READS)); // so that the links stay
+
     TestCluster.attach(a, b, cluster.number());
     b.stopCleanly();
     a.does(promotion(a, 3));
@@ -115,7 +115,11 @@ class UnloggedTablesIT {
 
   private LocalEffect promotion(TestServer server, int timeline) {
     server.does(new LocalEffect.Detach());
-    await().until(() -> server.standby().settled());
+    // Without upkeep, so that the links stay.
+    await()
+        .until(() ->
+            server.local.observe().server() instanceof ObservedServer.Standby standby
+                && standby.settled());
     return new LocalEffect.Promote(
         new Timeline(timeline, 4711 + timeline), cluster.number(), DurabilityRule.NONE_REQUIRED);
   }

@@ -28,6 +28,7 @@ class UpstreamIpAddressIT {
       standby.local =
           new LocalPostgres(
               standby.config, () -> {}, true, _ -> {}, new HostNames(_ -> Optional.of(ip)));
+      standby.manage();
       ObservedServer.Upstream upstream =
           new ObservedServer.Upstream("a.invalid:" + primary.config.listen().port(), "b_11");
 

@@ -4,8 +4,8 @@ import static dev.primacy.agent.server.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.agent.server.HandMadeServers;
+import dev.primacy.agent.server.LocalPostgres;
 import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.ServerGate;
 import dev.primacy.agent.server.TestCluster;
 import dev.primacy.agent.server.TestServer;
 import dev.primacy.core.node.ObservedServer;
@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Behind a closed gate, an agent reports servers that were made by hand, and leaves no trace. */
+/** An agent that only observes reports servers that were made by hand, and leaves no trace. */
 @ExtendWith(OrdinaryUser.class)
 class OnlyObservingIT {
 
@@ -69,8 +69,8 @@ class OnlyObservingIT {
       String walBefore = a.sql("select pg_current_wal_lsn()");
       int logged = log(a).size() + log(b).size();
 
-      try (ServerGate withoutOrder = new ServerGate(a.local);
-          ServerGate observing = new ServerGate(b.local)) {
+      try (LocalPostgres withoutOrder = new LocalPostgres(a.config, () -> {}, true, _ -> {});
+          LocalPostgres observing = b.local) {
         observing.noteGoal(new Goal.Observe(false, true));
         observeForAWhile(withoutOrder, observing);
         assertThat(log(a).size() + log(b).size() - logged)
@@ -97,7 +97,7 @@ class OnlyObservingIT {
         var _ = awaitRole(withoutOrder, ObservedServer.Down.class);
         assertThat(a.config.directory().startsAsStandby()).isFalse();
         await().until(() -> awaitRole(observing, ObservedServer.Standby.class).lacksWal());
-        assertThat(observing.observe().toString()).doesNotContain("secret");
+        assertThat(observing.observeAndMaintain().toString()).doesNotContain("secret");
 
         a.config.directory().history().saveObservedIds();
         assertThat(a.config.directory().history().newest()).isEqualTo(primary.lineage());
@@ -109,21 +109,21 @@ class OnlyObservingIT {
   void saysWhyItDoesNotLogIn() throws Exception {
     try (TestCluster cluster = new TestCluster()) {
       TestServer a = HandMadeServers.primary(cluster.server("a"));
-      try (ServerGate gate = new ServerGate(a.local)) {
+      try (LocalPostgres agent = new LocalPostgres(a.config, () -> {}, true, _ -> {})) {
         restartWithRule(a, "local all all reject");
-        observeForAWhile(gate);
-        awaitWords(gate, "peer' first in pg_hba.conf");
+        observeForAWhile(agent);
+        awaitWords(agent, "peer' first in pg_hba.conf");
         assertThat(log(a)).filteredOn(line -> line.contains("rejects")).hasSizeBetween(1, 6);
 
         restartWithRule(a, "local all all scram-sha-256");
-        awaitWords(gate, "cannot log in as the superuser");
+        awaitWords(agent, "cannot log in as the superuser");
         restartWithRule(a, "local all all peer", "-b");
-        awaitWords(gate, "pg_upgrade works on it");
+        awaitWords(agent, "pg_upgrade works on it");
         restartWithRule(a, "local all all peer", "-k", cluster.root().toString());
-        awaitWords(gate, "correct agent.postgres.admin.socket");
+        awaitWords(agent, "correct agent.postgres.admin.socket");
         restartWithRule(a, "local all all peer");
-        var _ = awaitRole(gate, ObservedServer.Primary.class);
-        assertThat(gate.observe().trouble()).isEmpty();
+        var _ = awaitRole(agent, ObservedServer.Primary.class);
+        assertThat(agent.observeAndMaintain().trouble()).isEmpty();
       }
     }
   }
@@ -135,18 +135,21 @@ class OnlyObservingIT {
     HandMadeServers.start(server, options);
   }
 
-  private static void awaitWords(ServerGate gate, String words) {
-    await().untilAsserted(() -> assertThat(gate.observe().server().toString()).contains(words));
+  private static void awaitWords(LocalPostgres agent, String words) {
+    await()
+        .untilAsserted(
+            () -> assertThat(agent.observeAndMaintain().server().toString()).contains(words));
   }
 
-  private static <T> T awaitRole(ServerGate gate, Class<T> role) {
-    return role.cast(await().until(() -> gate.observe().server(), role::isInstance));
+  private static <T> T awaitRole(LocalPostgres agent, Class<T> role) {
+    return role.cast(await().until(() -> agent.observeAndMaintain().server(), role::isInstance));
   }
 
-  private static void observeForAWhile(ServerGate... gates) {
+  private static void observeForAWhile(LocalPostgres... agents) {
     await()
         .during(SEVERAL_ROUNDS)
-        .until(() -> Stream.of(gates).allMatch(gate -> gate.observe().systemId().isPresent()));
+        .until(() ->
+            Stream.of(agents).allMatch(agent -> agent.observeAndMaintain().systemId().isPresent()));
   }
 
   private static List<String> walSince(TestServer server, String position) {

@@ -6,7 +6,6 @@ import static org.bouncycastle.asn1.x509.KeyPurposeId.id_kp_serverAuth;
 
 import dev.primacy.agent.server.HandMadeServers;
 import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.ServerGate;
 import dev.primacy.agent.server.TestCluster;
 import dev.primacy.agent.server.TestServer;
 import dev.primacy.core.durability.DurabilityRule;
@@ -151,6 +150,7 @@ class ServerReleaseIT {
         letGo(server, server.equals(a));
         server.restartAgent(server.config.withTls(server.local.settings().tls()));
       }
+      List.of(a, b).forEach(server -> server.local.noteGoal(new Goal.Observe(false, true)));
       a.does(new LocalEffect.TakeOver(20, Optional.empty()));
       b.does(new LocalEffect.TakeOver(20, Optional.of(a.address())));
       TestCluster.attach(b, a, 21);
@@ -249,6 +249,7 @@ class ServerReleaseIT {
           "alter system set synchronous_standby_names = 'b'",
           "select pg_reload_conf()");
       TestServer b = HandMadeServers.standby(cluster.server("b"), a);
+      List.of(a, b).forEach(server -> server.local.noteGoal(new Goal.Observe(false, true)));
       a.does(new LocalEffect.TakeOver(5, Optional.empty()));
       b.does(new LocalEffect.TakeOver(5, Optional.of(a.address())));
       for (TestServer server : List.of(a, b)) {
@@ -268,13 +269,11 @@ class ServerReleaseIT {
   }
 
   private static void letGo(TestServer server, LocalEffect.LetGo step) {
-    try (ServerGate gate = new ServerGate(server.local)) {
-      gate.noteGoal(new Goal.Observe(step.asPrimary(), true));
-      for (int i = 0; i < 2; i++) {
-        assertThat(gate.perform(step)).as("%s", gate.observe().trouble()).isTrue();
-      }
-      assertThat(gate.observe().token()).isEmpty();
-    }
+    server.local.noteGoal(new Goal.Observe(step.asPrimary(), true));
+    await().until(() -> server.local.gate().unfinishedChange().isEmpty());
+    server.does(step);
+    server.does(step);
+    assertThat(server.facts().token()).isEmpty();
   }
 
   private static void commit(TestServer server) throws SQLException {

@@ -12,6 +12,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
@@ -48,6 +49,7 @@ public final class TestServer implements AutoCloseable {
     this.config = config(root, name, apart);
     this.local = new LocalPostgres(config, ends::incrementAndGet, true, _ -> {});
     local.setOwnNode(node);
+    manage();
   }
 
   private static LocalServerSettings config(Path root, String name, boolean apart)
@@ -117,8 +119,13 @@ public final class TestServer implements AutoCloseable {
     boolean done = local.perform(effect);
     print(effect.getClass().getSimpleName(), began);
     if (!done) {
-      throw new AssertionError(node + " " + effect + ": " + local.observe().trouble());
+      throw new AssertionError(node + " " + effect + ": " + local.observeAndMaintain().trouble());
     }
+  }
+
+  /** Lets the agent manage its server, as it does under any ordinary goal. */
+  public void manage() {
+    local.noteGoal(new Goal.Detached());
   }
 
   public void refuses(LocalEffect effect) {
@@ -132,24 +139,24 @@ public final class TestServer implements AutoCloseable {
   }
 
   public ServerDetails details() {
-    LocalFacts _ = local.observe();
+    LocalFacts _ = local.observeAndMaintain();
     return local.details();
   }
 
   public LocalFacts facts() {
-    return local.observe();
+    return local.observeAndMaintain();
   }
 
   public ObservedServer.Standby standby() {
-    return (ObservedServer.Standby) local.observe().server();
+    return (ObservedServer.Standby) local.observeAndMaintain().server();
   }
 
   public ObservedServer.Primary primary() {
-    return (ObservedServer.Primary) local.observe().server();
+    return (ObservedServer.Primary) local.observeAndMaintain().server();
   }
 
   public boolean isPrimary() {
-    return local.observe().server() instanceof ObservedServer.Primary;
+    return local.observeAndMaintain().server() instanceof ObservedServer.Primary;
   }
 
   public SyncStandbyGrant admission(long number) {
@@ -166,6 +173,7 @@ public final class TestServer implements AutoCloseable {
     local.close();
     local = new LocalPostgres(changed, ends::incrementAndGet, true, _ -> {});
     local.setOwnNode(node);
+    manage();
   }
 
   /** Returns a copy with other values for the settings that tests vary. */

@@ -1,6 +1,7 @@
 package dev.primacy.cli.cluster;
 
 import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Pause;
 import dev.primacy.api.v1.PauseRequest;
 import dev.primacy.api.v1.PauseResponse;
@@ -171,6 +172,15 @@ public final class PauseCommand extends FormattedCommand {
           Exit.STILL_RUNNING,
           "do not stop %s yet: commits still need it, so its pause begins only when another standby has caught up. To cancel it: %s"
               .formatted(pause.getNode(), PauseText.resume(status.cluster(), pause)));
+    }
+    for (NodeStatus busy : last.getNodesList()) {
+      String change = busy.getDetails().getUnfinishedChange();
+      if (!change.isEmpty() && PauseText.unconfirmed(last, pause).contains(busy.getName())) {
+        throw new CommandFailure(
+            Exit.STILL_RUNNING,
+            "the pause is recorded, but do not work on %s yet: its agent still %s. It begins no other change; to wait longer, repeat the command"
+                .formatted(busy.getName(), change));
+      }
     }
     List<String> missing = PauseText.unconfirmed(last, pause);
     if (!missing.isEmpty()) {

@@ -10,10 +10,18 @@ import dev.primacy.core.order.Goal;
 public interface LocalServer {
 
   /**
-   * Observes the server. It never blocks longer than its own short timeout, and does not throw when
-   * the server is in trouble.
+   * Reads the state of the server, and changes nothing. It never blocks longer than its own short
+   * timeout, and does not throw when the server is in trouble.
    */
   LocalFacts observe();
+
+  /**
+   * Observes the server, and then does the upkeep that needs no order. Only these facts may be
+   * reported: what they rest on is saved, and settings that endanger commits are reverted.
+   */
+  default LocalFacts observeAndMaintain() {
+    return observe();
+  }
 
   /**
    * Makes one attempt with a deadline.
@@ -31,8 +39,7 @@ public interface LocalServer {
   default void giveUp() {}
 
   /**
-   * Tells the server the node's goal before each observation. Under {@link Goal.Paused}, an
-   * observation repairs nothing.
+   * Tells the server the node's goal before each observation. It decides which changes are allowed.
    */
   default void noteGoal(Goal goal) {}
 }

@@ -44,7 +44,7 @@ abstract class ContractSteps {
   }
 
   LocalFacts facts(String node) {
-    return server(node).observe();
+    return server(node).observeAndMaintain();
   }
 
   ObservedServer.Standby standby(String node) {

@@ -48,28 +48,32 @@ public record StandbyNote(DataDirectory directory) {
     DurableFiles.delete(file());
   }
 
-  /**
-   * Returns whether the server has ever written WAL on another node's timeline. If so, that is
-   * saved first.
-   */
+  /** Returns whether the server has ever written WAL on another node's timeline. */
   public boolean hasDiverged() throws IOException {
-    if (Files.notExists(file())) {
-      return false;
+    return Files.exists(file())
+        && (says(DIVERGED) || (directory.hasRunAsPrimary() && !isPromotedByHand()));
+  }
+
+  /**
+   * Saves what a run as primary has left, because the next start as a standby may remove the
+   * evidence.
+   */
+  public void saveDivergence() throws IOException {
+    if (hasDiverged()) {
+      DurableFiles.ensure(file(), DIVERGED);
+    } else if (Files.exists(file()) && directory.hasRunAsPrimary()) {
+      directory.history().saveIds(findNewestTimeline());
     }
-    if (says(DIVERGED)) {
-      return true;
-    }
-    if (!directory.hasRunAsPrimary() || isPromotedByHand()) {
-      return false;
-    }
-    DurableFiles.write(file(), DIVERGED);
-    return true;
+  }
+
+  private int findNewestTimeline() throws IOException {
+    return directory.segments().newestAfter(new Fork(Timeline.FIRST.number(), Lsn.ZERO)).timeline();
   }
 
   /** Such a server writes on a timeline of its own, which a rewind can undo. */
   private boolean isPromotedByHand() throws IOException {
-    Fork newest = directory.segments().newestAfter(new Fork(Timeline.FIRST.number(), Lsn.ZERO));
-    Timeline timeline = directory.history().timeline(newest.timeline());
+
+    Timeline timeline = directory.history().timeline(findNewestTimeline());
     return isByHand(timeline) && !says(follows(timeline));
   }
 

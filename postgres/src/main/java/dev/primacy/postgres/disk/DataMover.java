@@ -87,6 +87,13 @@ public record DataMover(ReplacementPaths paths) {
             .formatted(place, data.resolve("pg_tblspc")));
   }
 
+  /** Returns whether {@link #recover} has work to do. It waits for a move that is under way. */
+  public boolean isInterrupted() {
+    synchronized (MOVING) {
+      return Files.exists(log().file());
+    }
+  }
+
   /** Completes a move that a crash has interrupted. */
   public void recover() throws IOException {
     synchronized (MOVING) {
@@ -100,7 +107,7 @@ public record DataMover(ReplacementPaths paths) {
     }
   }
 
-  private boolean isOccupied() {
+  public boolean isOccupied() {
     return Files.exists(paths.dataDir().resolve(VERSION));
   }
 

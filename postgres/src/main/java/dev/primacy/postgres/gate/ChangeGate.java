@@ -58,6 +58,26 @@ public final class ChangeGate {
     }
   }
 
+  /** Like {@link #run}, for a change that handles its own failures. */
+  public void runUnchecked(ChangeKind kind, Change change) {
+    var _ =
+        callUnchecked(
+            kind,
+            () -> {
+              change.run();
+              return true;
+            });
+  }
+
+  /** Like {@link #call}, for a change that handles its own failures. */
+  public <T> Optional<T> callUnchecked(ChangeKind kind, ChangeWithResult<T> change) {
+    try {
+      return call(kind, change);
+    } catch (IOException | SQLException e) {
+      throw new IllegalStateException("a change has not handled its failure: " + kind, e);
+    }
+  }
+
   /** Lets a long change end early, or saves its preparation. The answer is no permission. */
   public boolean allows(ChangeKind kind) {
     return kind.isAllowedIn(mode);

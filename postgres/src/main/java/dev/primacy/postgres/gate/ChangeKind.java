@@ -4,6 +4,7 @@ import static dev.primacy.postgres.gate.AgentMode.MANAGED;
 import static dev.primacy.postgres.gate.AgentMode.OBSERVED;
 import static dev.primacy.postgres.gate.AgentMode.PAUSED;
 
+import dev.primacy.core.node.LocalEffect;
 import java.util.Set;
 
 /**
@@ -20,7 +21,17 @@ public enum ChangeKind {
   ARCHIVE("fetches, offers or deletes WAL and history files for the archive", MANAGED),
   WAL_RETENTION("advances its own slots, or drops one that would fill the disk", PAUSED, MANAGED),
   NOTES("writes its own notes, such as timeline IDs and the archiver's progress", PAUSED, MANAGED),
-  FENCE("stops a primary that another node may replace", OBSERVED, PAUSED, MANAGED);
+  TEST_COMMITS("makes test commits, and verifies backups", PAUSED, MANAGED),
+  SHUTDOWN("stops the server cleanly when its host shuts down", PAUSED, MANAGED),
+  PAUSE("removes the primary's standby.signal, and restores a suspended apply delay", PAUSED),
+  OWNERSHIP("adopts or releases the server", OBSERVED),
+  STATE_DIRECTORY(
+      "rotates the server's log, or copies certificates, in its state directory",
+      OBSERVED,
+      PAUSED,
+      MANAGED),
+  // Never refused: a lease may end before a restarted agent has looked at its goal.
+  FENCE("fences the server, if its lease or an order demands it", OBSERVED, PAUSED, MANAGED);
 
   private final String description;
 
@@ -30,6 +41,15 @@ public enum ChangeKind {
   ChangeKind(String description, AgentMode... modes) {
     this.description = description;
     this.modes = Set.of(modes);
+  }
+
+  public static ChangeKind of(LocalEffect effect) {
+    return switch (effect) {
+      case LocalEffect.Stop _ -> FENCE;
+      case LocalEffect.StopCleanly _ -> SHUTDOWN;
+      case LocalEffect.TakeOver _, LocalEffect.LetGo _ -> OWNERSHIP;
+      default -> ROLE;
+    };
   }
 
   public boolean isAllowedIn(AgentMode mode) {

@@ -135,10 +135,23 @@ public record HistoryFiles(Path wal) {
    *
    * <p>A timeline without an ID was begun by a promotion by hand. Its ID is then a hash of its
    * first WAL record, which contains the time in microseconds. So all nodes with this timeline
-   * compute the same ID. The ID is saved, because PostgreSQL removes the record some day.
+   * compute the same ID.
    */
   public Lineage lineage(int timeline) throws IOException {
     Parsed parsed = checked(timeline);
+    return withIds(timeline, parsed.forks(), findIds(timeline, parsed));
+  }
+
+  /**
+   * Saves the IDs that {@link #lineage} computes, because PostgreSQL removes their records some
+   * day.
+   */
+  public void saveIds(int timeline) throws IOException {
+    Parsed parsed = checked(timeline);
+    save(timeline, parsed, findIds(timeline, parsed));
+  }
+
+  private SortedMap<Integer, Long> findIds(int timeline, Parsed parsed) throws IOException {
     List<Fork> forks = parsed.forks();
     SortedMap<Integer, Long> found = new TreeMap<>(parsed.ids());
     for (int i = 1; i <= forks.size(); i++) {
@@ -147,13 +160,12 @@ public record HistoryFiles(Path wal) {
         idByHand(number, forks.get(i - 1)).ifPresent(id -> found.put(number, id));
       }
     }
-    save(timeline, parsed, found);
-    return withIds(timeline, forks, found);
+    return found;
   }
 
   /**
-   * Like {@link #lineage}, but writes nothing. A missing ID is always a hash of the ancestry: on
-   * servers that have run without an agent, only some may still have the first record.
+   * Like {@link #lineage}, but a missing ID is always a hash of the ancestry: on servers that have
+   * run without an agent, only some may still have the first record.
    */
   public Lineage observedLineage(int timeline) throws IOException {
     Parsed parsed = checked(timeline);

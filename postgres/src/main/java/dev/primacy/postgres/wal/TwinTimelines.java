@@ -31,14 +31,17 @@ public final class TwinTimelines {
 
   /**
    * Corrects the history of a standby's timeline, if the standby has reached it through a twin. The
-   * timeline then has an ID of its own, so the standby counts as diverged.
+   * timeline then has an ID of its own, so the standby counts as diverged. Returns whether it has
+   * changed the file.
    */
-  public void expose(int timeline, Consumer<Path> beforeChange) throws IOException {
+  public boolean expose(int timeline, Consumer<Path> beforeChange) throws IOException {
+    history.saveIds(timeline);
     List<Timeline> twins = amongAncestors(timeline);
     if (twins.isEmpty()) {
-      return;
+      return false;
     }
     int twin = twins.getFirst().number();
+    history.saveIds(twin);
     // It takes the twin's ID. A hash of its own first record would be the same as on other nodes.
     Timeline own = new Timeline(timeline, history.timeline(twin).id());
     StringBuilder text = new StringBuilder(HistoryFileTimelineIds.upTo(twin, history.text(twin)));
@@ -53,7 +56,9 @@ public final class TwinTimelines {
     if (!corrected.equals(history.text(timeline))) {
       beforeChange.accept(history.file(timeline));
       DurableFiles.write(history.file(timeline), corrected);
+      return true;
     }
+    return false;
   }
 
   /**
@@ -61,6 +66,7 @@ public final class TwinTimelines {
    * can leave the file of a twin there, and every clone would then count as diverged.
    */
   public void forget(int timeline) throws IOException {
+    history.saveIds(timeline);
     for (Timeline ancestor : amongAncestors(timeline)) {
       int number = ancestor.number();
       DurableFiles.write(

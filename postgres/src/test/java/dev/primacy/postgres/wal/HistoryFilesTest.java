@@ -53,6 +53,7 @@ class HistoryFilesTest {
     String byHand = "1\t0/3000000\tno recovery target specified\n";
     write(2, byHand);
     Timeline found = history.timeline(2);
+    history.saveIds(2);
     assertThat(found.id()).isPositive();
     write(2, "# another comment\n" + byHand);
     assertThat(history.timeline(2)).isEqualTo(found);

@@ -1,0 +1,362 @@
+package dev.primacy.agent.server;
+
+import dev.primacy.agent.adoption.ServerAdoption;
+import dev.primacy.agent.lifecycle.ClosedStandbyPromotion;
+import dev.primacy.agent.lifecycle.ClusterBootstrapper;
+import dev.primacy.agent.lifecycle.InterruptedPromotion;
+import dev.primacy.agent.lifecycle.ServerLogExcerpt;
+import dev.primacy.agent.lifecycle.ServerStarter;
+import dev.primacy.agent.lifecycle.ServerStopper;
+import dev.primacy.agent.lifecycle.StandbyAttacher;
+import dev.primacy.agent.lifecycle.StandbyPromoter;
+import dev.primacy.agent.lifecycle.SynchronizedCopies;
+import dev.primacy.agent.release.ServerRelease;
+import dev.primacy.agent.settings.DurabilityRuleLoader;
+import dev.primacy.agent.settings.ReceivedConfiguration;
+import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.node.LocalEffect.Attach;
+import dev.primacy.core.node.LocalEffect.Checkpoint;
+import dev.primacy.core.node.LocalEffect.Clone;
+import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
+import dev.primacy.core.node.LocalEffect.Detach;
+import dev.primacy.core.node.LocalEffect.LoadRule;
+import dev.primacy.core.node.LocalEffect.Promote;
+import dev.primacy.core.node.LocalEffect.Rewind;
+import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.node.LocalEffect.StopCleanly;
+import dev.primacy.core.node.LocalEffect.WriteMarker;
+import dev.primacy.core.node.LongRunningEffects;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.fencing.StandbyDetacher;
+import dev.primacy.monitor.IncarnationObservations;
+import dev.primacy.monitor.WalEndFinder;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.gate.ChangeKind;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.session.ServerState;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Carries out the controller's {@link LocalEffect}s on the real server, one at a time. */
+final class EffectRunner {
+  private static final Logger LOGGER = LoggerFactory.getLogger(EffectRunner.class);
+  // No report is sent meanwhile, so this is one heartbeat. The controller repeats the release.
+  private static final Duration FOR_UNFINISHED_CHANGES = Duration.ofMillis(250);
+
+  private final ServerParts parts;
+  private final LocalInstance instance;
+  private final LocalServerSettings config;
+  private final IncarnationObservations observations;
+  private final ReceivedConfiguration configuration;
+  private final Supplier<ServerAdoption> adoption;
+  private final StandbyPromoter promoter;
+  private volatile Optional<String> trouble = Optional.empty();
+
+  EffectRunner(
+      ServerParts parts, ReceivedConfiguration configuration, Supplier<ServerAdoption> adoption) {
+    this.parts = parts;
+    this.instance = parts.instance;
+    this.config = instance.config();
+    this.observations = parts.observations;
+    this.configuration = configuration;
+    this.adoption = adoption;
+    this.promoter = new StandbyPromoter(instance);
+  }
+
+  /** Returns why the last effect has failed. */
+  Optional<String> lastFailure() {
+    return trouble;
+  }
+
+  boolean perform(LocalEffect effect) {
+    instance.lock().begin();
+    EffectOutcome outcome =
+        missingConfiguration(effect).map(EffectOutcome::failed).orElseGet(() -> attempt(effect));
+    Optional<String> before = trouble;
+    trouble =
+        switch (outcome) {
+          case EffectOutcome.Done _ -> Optional.empty();
+          case EffectOutcome.Failed failed ->
+              Optional.of(EffectFailureMessage.failure(effect, failed.reason()));
+        };
+    if (instance.lock().isGivenUp()) {
+      // That is no fault, and a server that was launched goes on starting.
+      if (trouble.isPresent() && !(effect instanceof StartDetached)) {
+        LOGGER.info("the agent no longer tries to {}", EffectFailureMessage.what(effect));
+      }
+    } else if (!trouble.equals(before)) {
+      trouble.ifPresent(message -> LOGGER.warn("{}", message));
+    }
+    return outcome instanceof EffectOutcome.Done;
+  }
+
+  /** A database is created only with the newest configuration, and no server starts without any. */
+  private Optional<String> missingConfiguration(LocalEffect effect) {
+    boolean isFirst = !instance.config().knowsCluster();
+    if (isFirst && effect instanceof Clone) {
+      var _ =
+          configuration
+              .awaitCheck(); // a copy takes long, and can go on while a mistake is corrected
+    }
+    return effect instanceof CreateDatabaseCluster || (isFirst && effect instanceof StartDetached)
+        ? configuration.awaitCheck()
+        : Optional.empty();
+  }
+
+  private EffectOutcome attempt(LocalEffect effect) {
+    Duration time = timeFor(effect);
+    Deadline deadline =
+        LongRunningEffects.is(effect) ? instance.lock().deadline(time) : Deadline.in(time);
+    try {
+      return instance
+          .gate()
+          .call(
+              ChangeKind.of(effect),
+              () -> instance.lock().effect(() -> carryOutLocked(effect, deadline)))
+          .orElseGet(() ->
+              EffectOutcome.failed(
+                  "the node is " + instance.gate().mode().name().toLowerCase(Locale.ROOT)));
+    } catch (IOException | SQLException e) {
+      return EffectOutcome.failed(String.valueOf(e.getMessage()));
+    } finally {
+      parts.copying.end();
+    }
+  }
+
+  private Duration timeFor(LocalEffect effect) {
+    return switch (effect) {
+      case CreateDatabaseCluster _ -> config.times().bootstrap();
+      case Promote _, StartDetached _, LocalEffect.TakeOver _, LocalEffect.LetGo _ ->
+          config.times().patience();
+      case Clone _, Rewind _ -> config.times().copy();
+      case Stop _, StopCleanly _, Checkpoint _, Detach _, Attach _, LoadRule _, WriteMarker _ ->
+          config.times().effect();
+    };
+  }
+
+  /**
+   * Returns the time limit for single answers during an effect. A copy takes hours, but its queries
+   * must not, because observations wait for them.
+   */
+  private Duration queryTimeoutFor(LocalEffect effect) {
+    return effect instanceof CreateDatabaseCluster ? timeFor(effect) : config.times().effect();
+  }
+
+  private EffectOutcome carryOutLocked(LocalEffect effect, Deadline deadline)
+      throws IOException, SQLException {
+    instance.setQueryTimeout(queryTimeoutFor(effect));
+    try {
+      if (effect instanceof Attach && isWarmStandby()) {
+        return new ServerStopper(instance)
+            .run(deadline)
+            .then(() ->
+                EffectOutcome.failed(
+                    "another node has become primary, so PostgreSQL starts again as a hot standby"));
+      }
+      refreshIncarnation();
+      if (effect instanceof CreateDatabaseCluster
+          || effect instanceof LocalEffect.TakeOver
+          || effect instanceof StartDetached
+          || effect instanceof Clone
+          || effect instanceof Rewind) {
+        parts.tls.prepare();
+      }
+      if (effect instanceof Attach || effect instanceof Clone || effect instanceof Rewind) {
+        parts.backlog.beforeRejoin();
+        parts.timelines.stop();
+      }
+      if (effect instanceof Clone
+          || effect instanceof Rewind
+          || effect instanceof LocalEffect.LetGo) {
+        parts.unlogged.discard();
+      }
+      if (effect instanceof LocalEffect.TakeOver) {
+        instance.directory().history().saveObservedIds(); // the managers record the observed ones
+      }
+      return carryOut(effect, deadline);
+    } finally {
+      instance.setQueryTimeout(config.times().observation());
+      instance.closeSpareSession();
+    }
+  }
+
+  private EffectOutcome carryOut(LocalEffect effect, Deadline deadline)
+      throws IOException, SQLException {
+    return switch (effect) {
+      case CreateDatabaseCluster step ->
+          new ClusterBootstrapper(instance, observations).run(step.token(), deadline);
+      case LocalEffect.TakeOver step -> adoption.get().takeOver(step, deadline);
+      case StartDetached _ -> start(deadline);
+      case Stop _ -> new ServerStopper(instance).run(deadline);
+      case StopCleanly _ -> {
+        parts.askedToStop = observations.incarnation();
+        parts.handover.beginStop();
+        yield new ServerStopper(instance).beginCleanly();
+      }
+      case Checkpoint step ->
+          parts.checkpoints.begin(
+              step.number(),
+              observations.incarnation(),
+              _ -> {
+                parts.timelines.lookBeforeSwitchover();
+                parts.handover.prepare();
+              });
+      case Detach _ -> new StandbyDetacher(instance, observations).run(deadline);
+      // It keeps its copies of the slots, which it needs as the next primary.
+      case Attach step when step.upstream().isForCatchUp() ->
+          new StandbyAttacher(instance, parts.ipAddress, Optional.empty())
+              .run(step, observations, deadline);
+      case Attach step ->
+          (step.upstream().isStandby() && parts.closedEnd().isEmpty()
+                  ? new SynchronizedCopies(instance).remove(deadline)
+                  : EffectOutcome.DONE)
+              .then(() ->
+                  new StandbyAttacher(instance, parts.ipAddress, parts.slots.expectedSlot())
+                      .run(step, observations, deadline));
+      case Promote step -> promote(step, deadline);
+      case LoadRule step -> load(step, deadline);
+      case WriteMarker step -> mark(step);
+      case LocalEffect.LetGo step -> letGo(step, deadline);
+      case Rewind step ->
+          (isWarmStandby() ? new ServerStopper(instance).run(deadline) : EffectOutcome.DONE)
+              .then(() -> parts.rebuilder.rewind(step, deadline));
+      case Clone step ->
+          adoption
+              .get()
+              .beforeClone(step, deadline)
+              .then(() -> parts.rebuilder.clone(step, deadline));
+    };
+  }
+
+  /**
+   * A start whose postmaster runs has not failed: recovery may take hours, and observations show
+   * its end.
+   */
+  private EffectOutcome start(Deadline deadline) throws IOException, SQLException {
+    if (instance.hasEnded()
+        && instance.directory().contents() instanceof DataDirectory.Contents.Data) {
+      parts.unlogged.prepareStart();
+    }
+    EffectOutcome started = new ServerStarter(instance, observations).asCandidate(deadline);
+    return instance.postmaster().filter(p -> p.isStarting() || p.isWarmStandby()).isPresent()
+        ? EffectOutcome.DONE
+        : started;
+  }
+
+  /** A change that still runs could create a slot or a .ready file again. */
+  private EffectOutcome letGo(LocalEffect.LetGo step, Deadline deadline)
+      throws IOException, SQLException {
+    return EffectOutcome.doneIf(
+            deadline
+                .orIn(FOR_UNFINISHED_CHANGES)
+                .await(Duration.ofMillis(10), () -> instance.gate().unfinishedChange().isEmpty()),
+            "an earlier change of the server has not ended yet")
+        .then(() -> new ServerRelease(instance).run(step, deadline));
+  }
+
+  private boolean isWarmStandby() throws IOException {
+    return instance.postmaster().filter(Postmaster::isWarmStandby).isPresent();
+  }
+
+  private void refreshIncarnation() throws IOException {
+    observations.resetIfNew(instance.postmaster().map(Postmaster::incarnation).orElse(0L));
+  }
+
+  private EffectOutcome promote(Promote step, Deadline deadline) throws IOException, SQLException {
+    if (observations.proven().filter(p -> p.number() == step.number()).isPresent()) {
+      return EffectOutcome.DONE;
+    }
+    parts.catalog.postpone();
+    ServerLogExcerpt serverLog = ServerLogExcerpt.begin(config);
+    try {
+      Optional<Position> end = finalEnd();
+      parts.unlogged.beginPromotion(end);
+      return new InterruptedPromotion(instance)
+          .checkBeforePromotion(step.timeline(), end, deadline)
+          .then(() -> promoteNow(step, deadline));
+    } catch (SQLException e) {
+      return EffectOutcome.failed(
+          "PostgreSQL ended: " + serverLog.failedRecovery().orElseThrow(() -> e));
+    } finally {
+      parts.unlogged.endPromotion();
+    }
+  }
+
+  private EffectOutcome promoteNow(Promote step, Deadline deadline)
+      throws IOException, SQLException {
+    Optional<Position> closedEnd = parts.closedEnd();
+    if (closedEnd.isPresent()) {
+      parts.backlog.beforePromotion(closedEnd.get(), step.timeline());
+      return new ClosedStandbyPromotion(instance).run(step, closedEnd.get());
+    }
+    ServerState state = promoter.state();
+    boolean waiting = state.inRecovery();
+    if (waiting && parts.backlog.mayArchive(observations.incarnation())) {
+      WalEndFinder.at(instance.directory(), WalEndFinder.received(state), state)
+          .ifPresent(end -> parts.backlog.beforePromotion(end, step.timeline()));
+    }
+    EffectOutcome promoted = promoter.run(step, deadline);
+    // If the server was a primary already, the rule that its processes use is unknown. A later
+    // LoadRule proves it.
+    if (waiting && promoted instanceof EffectOutcome.Done) {
+      // The rule was set in recovery and read back, so each process that started since then uses
+      // it.
+      Lsn barrier = WalEndFinder.flushed(instance.directory(), promoter.state());
+      observations.loaded(new IncarnationObservations.Proven(step.number(), step.rule(), barrier));
+      new DurabilityRuleLoader(instance).noteProven(step.rule());
+    }
+    return promoted;
+  }
+
+  /** Returns the WAL end of a standby that receives no more WAL; empty if it is not known. */
+  private Optional<Position> finalEnd() throws IOException, SQLException {
+    if (parts.closedEnd().isPresent()) {
+      return parts.closedEnd();
+    }
+    ServerState state = promoter.state();
+    Optional<Lsn> end = state.inRecovery() ? observations.settledEnd(state) : Optional.empty();
+    return end.isEmpty()
+        ? Optional.empty()
+        : WalEndFinder.at(instance.directory(), end.get(), state);
+  }
+
+  private EffectOutcome load(LoadRule step, Deadline deadline) throws IOException, SQLException {
+    // If somebody else has changed the setting, it is unknown which rule each process uses.
+    String current = instance.state().settings().standbyNames();
+    Optional<IncarnationObservations.Proven> known =
+        observations.proven().filter(p -> p.rule().standbyNames().equals(current));
+    if (known.filter(p -> p.number() == step.number()).isPresent()) {
+      return EffectOutcome.DONE;
+    }
+    observations.loading();
+    DurabilityRuleLoader.Result result =
+        new DurabilityRuleLoader(instance)
+            .run(step.rule(), known.map(IncarnationObservations.Proven::rule), deadline);
+    if (result.outcome() instanceof EffectOutcome.Done) {
+      observations.loaded(
+          new IncarnationObservations.Proven(step.number(), step.rule(), result.barrier()));
+    }
+    return result.outcome();
+  }
+
+  private EffectOutcome mark(WriteMarker step) throws IOException, SQLException {
+    if (observations.proven().isEmpty()) {
+      return EffectOutcome.failed("the server has not loaded its durability rule yet");
+    }
+    return instance.state().inRecovery()
+        ? EffectOutcome.failed("the server runs as a standby")
+        : parts.marker.begin(step, observations.incarnation());
+  }
+}
