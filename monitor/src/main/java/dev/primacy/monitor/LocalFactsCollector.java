@@ -31,6 +31,7 @@ import dev.primacy.postgres.session.Checkpoints;
 import dev.primacy.postgres.session.ConnInfo;
 import dev.primacy.postgres.session.ReplayBlockReason;
 import dev.primacy.postgres.session.ServerState;
+import dev.primacy.postgres.wal.HistoryFiles;
 import dev.primacy.postgres.wal.TwinTimelines;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -357,12 +358,13 @@ public final class LocalFactsCollector implements AutoCloseable {
 
   private ObservedServer standby(ServerState state) throws IOException {
     Optional<Lsn> settled = observations.settledEnd(state);
-    Optional<Position> end =
-        WalEndFinder.at(instance.directory(), settled.orElse(WalEndFinder.received(state)), state);
+    Optional<HistoryFiles.Fork> end =
+        WalEndFinder.numberedEnd(
+            instance.directory(), settled.orElse(WalEndFinder.received(state)), state);
     if (end.isEmpty()) {
       return new ObservedServer.Unresponsive("no WAL file contains the end of its WAL");
     }
-    int timeline = end.get().timeline().number();
+    int timeline = end.get().timeline();
 
     Lineage lineage = instance.directory().history().lineage(timeline);
     Optional<ObservedServer.Upstream> upstream = upstream(state);

@@ -27,11 +27,14 @@ public final class WalEndFinder {
 
   /**
    * Returns the end of the last whole record at or before {@code upTo}, with its timeline; empty if
-   * no file contains it.
+   * no file contains it. It saves the timeline's ID, so an observation must not use it.
    */
   public static Optional<Position> at(DataDirectory directory, Lsn upTo, ServerState state)
       throws IOException {
     Optional<HistoryFiles.Fork> end = numberedEnd(directory, upTo, state);
+    if (end.isPresent()) {
+      directory.history().saveIds(end.get().timeline());
+    }
     return end.isEmpty()
         ? Optional.empty()
         : Optional.of(
