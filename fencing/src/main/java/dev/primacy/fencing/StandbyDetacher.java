@@ -4,6 +4,7 @@ import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.WalOriginals;
 import dev.primacy.postgres.datadir.WalEndAtFollow;
 import dev.primacy.postgres.process.EffectOutcome;
@@ -37,7 +38,7 @@ public final class StandbyDetacher {
   }
 
   public EffectOutcome run(Deadline deadline) throws SQLException, IOException {
-    OwnedSettings settings = new OwnedSettings(instance);
+    SettingsWriter settings = new SettingsWriter(instance);
     Map<String, String> table =
         OwnedSettings.detached(instance.config(), instance.directory().majorVersion());
     // It has no effect without an upstream, and changing it twice would slow a failover down.
@@ -69,9 +70,10 @@ public final class StandbyDetacher {
    * cannot be checked.
    */
   private static EffectOutcome withoutAnswer(
-      Postmaster postmaster, OwnedSettings settings, Map<String, String> table) throws IOException {
+      Postmaster postmaster, SettingsWriter settings, Map<String, String> table)
+      throws IOException {
     settings.write(table);
-    postmaster.signal(Libc.SIGHUP);
+    SettingsWriter.reload(postmaster);
     for (int pid : postmaster.receivers()) {
       Libc.kill(pid, Libc.SIGTERM);
     }

@@ -1,8 +1,6 @@
 package dev.primacy.postgres;
 
-import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AutoConf;
-import dev.primacy.postgres.process.Libc;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -27,22 +25,34 @@ public record ApplyDelay(LocalInstance instance) {
   /** Changes the file and reloads the server, unless it is as wanted already. */
   public void setSuspended(boolean wanted) throws IOException {
     AutoConf file = instance.directory().autoConf();
-    Optional<String> saved = file.value(SAVED);
-    if (wanted && saved.isEmpty()) {
-      load(file.with(Map.of(SAVED, file.value(SETTING).orElse(""), SETTING, "0")));
+    AutoConf next = plan(file, wanted);
+    if (next.equals(file)) {
+      return;
+    }
+    SettingsWriter writer = new SettingsWriter(instance);
+    writer.edit(present -> plan(present, wanted));
+    writer.reload();
+    if (wanted) {
       LOGGER.warn(
           "recovery_min_apply_delay is suspended until this standby has caught up, because writes may need it");
-    } else if (!wanted && saved.isPresent()) {
-      AutoConf without = file.without(List.of(SAVED, SETTING));
-      // An operator may have set another delay meanwhile.
-      String delay = file.value(SETTING).filter(value -> !value.equals("0")).orElse(saved.get());
-      load(delay.isEmpty() ? without : without.with(Map.of(SETTING, delay)));
+    } else {
       LOGGER.info("recovery_min_apply_delay applies again");
     }
   }
 
-  private void load(AutoConf file) throws IOException {
-    DurableFiles.write(instance.directory().autoConfFile(), file.text());
-    instance.postmaster().ifPresent(postmaster -> postmaster.signal(Libc.SIGHUP));
+  /** Returns the file as it should be. */
+  static AutoConf plan(AutoConf file, boolean suspended) {
+    Optional<String> saved = file.value(SAVED);
+    if (suspended == saved.isPresent()) {
+      return file;
+    }
+    if (suspended) {
+      return file.with(Map.of(SAVED, file.value(SETTING).orElse(""), SETTING, "0"));
+    }
+    AutoConf without = file.without(List.of(SAVED, SETTING));
+    // An operator may have set another delay meanwhile.
+    String delay =
+        file.value(SETTING).filter(value -> !value.equals("0")).orElse(saved.orElseThrow());
+    return delay.isEmpty() ? without : without.with(Map.of(SETTING, delay));
   }
 }

@@ -17,6 +17,7 @@ import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.FailoverReadiness;
 import java.util.List;
 import java.util.Map;
@@ -146,6 +147,19 @@ final class NodeStatusMapperTest {
         .extracting(ServerFinding::getName)
         .containsExactly("work_mem", "max_connections");
     assertThat(status.getDetails().getReplayPace().getPaused()).isTrue();
+  }
+
+  @Test
+  void aPauseIsNotConfirmedWhileAnEarlierChangeRuns() {
+    ClusterBuilder paused =
+        trio().paused().memory("b", m -> m.goal(new Goal.Paused(Goal.Paused.Serving.READS)));
+    NodeId b = new NodeId("b");
+    ServerDetails busy = ServerDetails.newBuilder().setUnfinishedChange("drops slots").build();
+    assertThat(status(paused).getAgentPaused()).isTrue();
+    assertThat(
+            NodeStatusMapper.of(paused.view(), b, Optional.empty(), Map.of(b, busy))
+                .getAgentPaused())
+        .isFalse();
   }
 
   private static ClusterBuilder trio() {

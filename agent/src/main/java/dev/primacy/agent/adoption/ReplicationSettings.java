@@ -2,9 +2,9 @@ package dev.primacy.agent.adoption;
 
 import dev.primacy.agent.logical.SlotSupport;
 import dev.primacy.agent.settings.UnprotectedWriters;
-import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
@@ -85,12 +85,12 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
       }
     });
     if (server.isPrimary()) {
-      forgetRecovery();
+      forgetRecovery(instance);
     }
     plan.change(
         "keep Primacy's replication settings in postgresql.auto.conf",
         () -> {
-          if (new OwnedSettings(instance).put(early(), server.deadline())
+          if (new SettingsWriter(instance).put(early(), server.deadline())
               instanceof EffectOutcome.Failed failed) {
             throw new IOException(failed.reason());
           }
@@ -186,7 +186,7 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
   }
 
   /** Otherwise every backup and clone would carry the target of an old restore. */
-  private void forgetRecovery() throws IOException {
+  private void forgetRecovery(LocalInstance instance) throws IOException {
     DataDirectory directory = server.config().directory();
     List<String> left =
         directory.autoConf().settings().entrySet().stream()
@@ -197,9 +197,7 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
       plan.change(
           "remove what an earlier recovery has left in postgresql.auto.conf: "
               + String.join(", ", left),
-          () ->
-              DurableFiles.edit(
-                  directory.autoConfFile(), directory.autoConf().without(left).text()));
+          () -> new SettingsWriter(instance).edit(file -> file.without(left)));
     }
   }
 

@@ -8,6 +8,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.WalOriginals;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.config.HostOwnedFiles;
@@ -81,7 +82,7 @@ public final class ServerStarter {
     HostOwnedFiles files = new HostOwnedFiles(instance.config());
     files.refresh();
     files.refreshPassFile();
-    new OwnedSettings(instance)
+    new SettingsWriter(instance)
         .write(OwnedSettings.detached(instance.config(), directory.majorVersion()));
     directory.putStandbySignal();
     new InterruptedPromotion(instance).forgetOwn(deadline);

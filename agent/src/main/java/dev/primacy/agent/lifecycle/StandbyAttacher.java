@@ -9,11 +9,11 @@ import dev.primacy.monitor.WalEndFinder;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.datadir.WalEndAtFollow;
 import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.ConnInfo;
 import dev.primacy.postgres.session.OwnDatabase;
@@ -98,7 +98,7 @@ public final class StandbyAttacher {
     if (!state.settings().primaryConninfo().equals(settings.get(OwnedSettings.PRIMARY_CONNINFO))) {
       observations.forgetEnd();
     }
-    return new OwnedSettings(instance).put(settings, deadline);
+    return new SettingsWriter(instance).put(settings, deadline);
   }
 
   private List<Path> unreached(Attach effect, Optional<Position> end) throws IOException {
@@ -114,8 +114,8 @@ public final class StandbyAttacher {
     instance.directory().writeToken(effect.token());
     new StandbyNote(instance.directory()).put(effect.lineage().current());
     new WalEndAtFollow(instance.directory()).note(end);
-    new OwnedSettings(instance).write(settings(conninfo(effect, upstream)));
-    return EffectOutcome.doneIf(postmaster.signal(Libc.SIGHUP), "the server has ended");
+    new SettingsWriter(instance).write(settings(conninfo(effect, upstream)));
+    return EffectOutcome.doneIf(SettingsWriter.reload(postmaster), "the server has ended");
   }
 
   private SortedMap<String, String> settings(ConnInfo conninfo) throws IOException {

@@ -9,8 +9,8 @@ import dev.primacy.core.wal.Timeline;
 import dev.primacy.monitor.WalEndFinder;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.ServerStateLock;
+import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Libc;
@@ -145,7 +145,7 @@ public final class StandbyPromoter {
   }
 
   private EffectOutcome loadRule(Promote effect) throws SQLException, IOException {
-    return new OwnedSettings(instance)
+    return new SettingsWriter(instance)
         .put(
             SynchronizedStandbySlots.withRule(instance, effect.rule()),
             instance.lock().deadline(instance.config().times().patience()));
@@ -204,7 +204,7 @@ public final class StandbyPromoter {
       }
       // A reload makes every process of the server read its files, so it is sent only if needed.
       if (state.parkedAt().isPresent() || state.heldUp().isPresent()) {
-        postmaster.signal(Libc.SIGHUP);
+        SettingsWriter.reload(postmaster);
       } else if (nextSample.hasPassed()) {
         long used = postmaster.startupTicks();
         end = used > ticks ? lock.deadline(stallTimeout) : end;

@@ -8,7 +8,7 @@ import dev.primacy.core.wal.Position;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.disk.UnloggedFiles;
 import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.process.BackgroundTask;
@@ -65,7 +65,7 @@ public final class UnloggedTables {
     removeCommand();
     if (files.walEnd().isPresent()) {
       String command = written().map(BEFORE_SAVED::concat).orElse(UnloggedFiles.COMMAND);
-      new OwnedSettings(instance).write(Map.of(SETTING, command));
+      new SettingsWriter(instance).write(Map.of(SETTING, command));
     }
   }
 
@@ -172,7 +172,7 @@ public final class UnloggedTables {
   private void removeCommand() throws IOException, SQLException {
     String command = written().orElse("");
     if (command.startsWith(UnloggedFiles.COMMAND)) {
-      new OwnedSettings(instance)
+      new SettingsWriter(instance)
           .giveBack(
               SETTING,
               Optional.of(command)

@@ -5,6 +5,7 @@ import dev.primacy.monitor.HostNames;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.datadir.TlsDirectory;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ConnInfo;
@@ -70,7 +71,7 @@ public final class UpstreamIpAddress {
     if (!wanted.equals(written)
         && ((verifies(wanted) && !verifies(written)) || !instance.state().streaming())) {
       EffectOutcome _ =
-          new OwnedSettings(instance)
+          new SettingsWriter(instance)
               .put(
                   Map.of(OwnedSettings.PRIMARY_CONNINFO, wanted.text()),
                   Deadline.in(instance.config().times().observation()));

@@ -1,10 +1,9 @@
 package dev.primacy.agent.release;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.config.ConfigurationFiles;
-import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
@@ -23,10 +22,9 @@ record PlainSettings(LocalServerSettings config) {
   private static final Set<String> KEPT =
       Set.of("synchronous_commit", "fsync", "full_page_writes", "recovery_target_timeline");
 
-  void write(boolean keepsRule) throws IOException {
+  void write(SettingsWriter writer, boolean keepsRule) throws IOException {
     DataDirectory directory = config.directory();
-    AutoConf file = directory.autoConf();
-    Map<String, String> present = file.settings();
+    Map<String, String> present = directory.autoConf().settings();
 
     Set<String> removed = new TreeSet<>();
     OwnedSettings.detached(config, directory.majorVersion())
@@ -41,7 +39,7 @@ record PlainSettings(LocalServerSettings config) {
       Set<String> hidden = ConfigurationFiles.namesBeforeAutoConf(config);
       removed.removeIf(
           name -> name.equals(RESTART) || ("".equals(present.get(name)) && hidden.contains(name)));
-      DurableFiles.edit(directory.autoConfFile(), file.without(removed).text());
+      writer.edit(file -> file.without(removed));
       return;
     }
     // The agent's command line has hidden the target of an earlier restore.
@@ -62,7 +60,7 @@ record PlainSettings(LocalServerSettings config) {
     removed.addAll(emptied);
     emptied.retainAll(ConfigurationFiles.namesBeforeAutoConf(config));
     emptied.forEach(name -> added.put(name, ""));
-    DurableFiles.edit(directory.autoConfFile(), file.without(removed).with(added).text());
+    writer.edit(file -> file.without(removed).with(added));
   }
 
   boolean wasManaged(Map<String, String> present) {

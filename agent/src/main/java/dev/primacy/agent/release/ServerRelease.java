@@ -11,12 +11,12 @@ import dev.primacy.os.Deadline;
 import dev.primacy.postgres.ApplyDelay;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.WalOriginals;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.datadir.WalEndAtFollow;
 import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.ConnInfo;
 import dev.primacy.postgres.wal.HistoryFiles;
@@ -90,7 +90,7 @@ public final class ServerRelease {
                     instance.config(), address.get(), primary.applicationName().get())
                 .text()
             : "";
-    return new OwnedSettings(instance)
+    return new SettingsWriter(instance)
         .put(
             Map.of(OwnedSettings.PRIMARY_CONNINFO, wanted, OwnedSettings.PRIMARY_SLOT, ""),
             deadline);
@@ -138,15 +138,15 @@ public final class ServerRelease {
     }
     boolean reconnects = streams && settings.containsKey(OwnedSettings.PRIMARY_CONNINFO);
     List<Integer> receivers = reconnects ? running.orElseThrow().receivers() : List.of();
-    return new OwnedSettings(instance)
+    return new SettingsWriter(instance)
         .put(settings, deadline)
         .then(() -> {
           if (reconnects) {
             awaitNewStream(running.orElseThrow(), receivers, deadline);
           }
           new StartOptions(directory).removeOwned(instance.config());
-          plain.write(writes && (asPrimary || running.isPresent()));
-          running.ifPresent(server -> server.signal(Libc.SIGHUP));
+          plain.write(new SettingsWriter(instance), writes && (asPrimary || running.isPresent()));
+          new SettingsWriter(instance).reload();
           return EffectOutcome.DONE;
         });
   }

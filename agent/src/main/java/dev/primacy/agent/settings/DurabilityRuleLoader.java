@@ -8,6 +8,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.process.EffectOutcome;
@@ -90,7 +91,7 @@ public final class DurabilityRuleLoader {
     new StandbyNote(instance.directory()).delete(); // a promotion by hand leaves it
     Map<String, String> settings = new TreeMap<>(SynchronizedStandbySlots.withRule(instance, rule));
     settings.put(OwnedSettings.COMMIT, OwnedSettings.commitLevel(instance.config()));
-    EffectOutcome loaded = new OwnedSettings(instance).put(settings, deadline);
+    EffectOutcome loaded = new SettingsWriter(instance).put(settings, deadline);
     SuperuserSession session = instance.session();
     if (loaded instanceof EffectOutcome.Done) {
       loaded = prove(session, rule, known, mayAskTooFew, deadline);

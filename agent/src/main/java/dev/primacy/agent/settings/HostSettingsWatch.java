@@ -8,6 +8,7 @@ import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.config.ClientRulesFile;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.config.DebianCluster;
@@ -15,7 +16,6 @@ import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.config.SettingsReview;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.disk.LostAndFound;
-import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -217,7 +217,7 @@ public final class HostSettingsWatch {
     boolean changed = mustReload;
     mustReload = false;
     if (changed) {
-      instance.postmaster().ifPresent(postmaster -> postmaster.signal(Libc.SIGHUP));
+      new SettingsWriter(instance).reload();
     }
     return changed;
   }

@@ -7,16 +7,14 @@ import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
-import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.process.Libc;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.sql.SQLException;
 import java.util.Map;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -38,11 +36,7 @@ public final class OwnedSettingsWatch {
     this.reverted = reverted;
   }
 
-  /**
-   * Reverts changed settings. A primary's durability rule is not reverted here. Some processes may
-   * already have loaded the changed rule, so its proof is dropped. The agent then loads the ordered
-   * rule again.
-   */
+  /** Carries out the {@link SettingsPlan}, if the file or the role has changed. */
   public void revertChanges(ObservedServer server) throws SQLException, IOException {
     // A former primary that somebody has started again still has its durability rule, although
     // nobody has changed the file.
@@ -54,28 +48,45 @@ public final class OwnedSettingsWatch {
     if (now.equals(checked)) {
       return;
     }
-    AutoConf file = instance.directory().autoConf();
-    SortedMap<String, String> wanted = OwnedSettings.constants(instance.config());
-    wanted.forEach((name, value) ->
-        file.value(name)
-            .filter(byHand -> !byHand.equals(value))
-            .ifPresent(byHand -> reverted.add(name, value, byHand)));
-    if (now.asStandby()) {
-      wanted.put(OwnedSettings.STANDBY_NAMES, DurabilityRule.SENTINEL);
-      wanted.putAll(SynchronizedStandbySlots.ofStandby(instance));
-    } else if (observations.proven().isPresent()
-        && !contains(file, observations.proven().get().rule())) {
-      observations.loading();
-    }
-    if (!wanted.entrySet().stream().allMatch(s -> contains(file, s))) {
-      checked = null; // the attempt may fail between the change and the reload
-      EffectOutcome _ =
-          new OwnedSettings(instance)
-              .put(wanted, Deadline.in(instance.config().times().observation()));
-    } else if (checked == null && !isStartedByAgent()) {
-      instance.postmaster().ifPresent(postmaster -> postmaster.signal(Libc.SIGHUP));
+    var facts =
+        new SettingsPlan.Facts(
+            instance.directory().autoConf(),
+            now.asStandby(),
+            checked == null && !isStartedByAgent());
+    var wanted =
+        new SettingsPlan.Wanted(
+            OwnedSettings.constants(instance.config()), findRuleSettings(now.asStandby()));
+    checked = null; // the attempt may fail between a change and its reload
+    for (SettingsPlan.Step step : SettingsPlan.compute(facts, wanted)) {
+      carryOut(step);
     }
     checked = now; // not the current time: the file may have changed since
+  }
+
+  private Map<String, String> findRuleSettings(boolean ofStandby) throws SQLException, IOException {
+    Map<String, String> settings = new TreeMap<>();
+    if (ofStandby) {
+      settings.put(OwnedSettings.STANDBY_NAMES, DurabilityRule.SENTINEL);
+      settings.putAll(SynchronizedStandbySlots.ofStandby(instance));
+    } else if (observations.proven().isPresent()) {
+      settings.putAll(
+          SynchronizedStandbySlots.withRule(instance, observations.proven().get().rule()));
+    }
+    return settings;
+  }
+
+  private void carryOut(SettingsPlan.Step step) throws SQLException, IOException {
+    SettingsWriter writer = new SettingsWriter(instance);
+    switch (step) {
+      case SettingsPlan.Report(var name, var needed, var byHand) ->
+          reverted.add(name, needed, byHand);
+      case SettingsPlan.DropProof _ -> observations.loading();
+      case SettingsPlan.Write(var settings) -> {
+        EffectOutcome _ =
+            writer.put(settings, Deadline.in(instance.config().times().observation()));
+      }
+      case SettingsPlan.Reload _ -> writer.reload();
+    }
   }
 
   /**
@@ -89,7 +100,7 @@ public final class OwnedSettingsWatch {
     Map<String, String> sentinels =
         new TreeMap<>(SynchronizedStandbySlots.ofStoppedServer(instance));
     sentinels.put(OwnedSettings.STANDBY_NAMES, DurabilityRule.SENTINEL);
-    new OwnedSettings(instance).write(sentinels);
+    new SettingsWriter(instance).write(sentinels);
   }
 
   /**
@@ -106,14 +117,5 @@ public final class OwnedSettingsWatch {
   private FileTime lastChange() throws IOException {
     Path file = instance.directory().autoConfFile();
     return Files.exists(file) ? Files.getLastModifiedTime(file) : FileTime.fromMillis(0);
-  }
-
-  private boolean contains(AutoConf file, DurabilityRule rule) throws SQLException, IOException {
-    return SynchronizedStandbySlots.withRule(instance, rule).entrySet().stream()
-        .allMatch(setting -> contains(file, setting));
-  }
-
-  private static boolean contains(AutoConf file, Map.Entry<String, String> setting) {
-    return file.value(setting.getKey()).filter(setting.getValue()::equals).isPresent();
   }
 }

@@ -6,6 +6,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ConnInfo;
@@ -73,7 +74,7 @@ public record ReleasedSlots(LocalInstance instance) {
       return EffectOutcome.DONE;
     }
     String name = SlotNames.ofApplication(cascade.get().applicationName());
-    return new OwnedSettings(instance)
+    return new SettingsWriter(instance)
         .put(Map.of(OwnedSettings.PRIMARY_SLOT, ""), deadline)
         .then(() -> {
           dropOn(cascade.get().address(), true, name, deadline);

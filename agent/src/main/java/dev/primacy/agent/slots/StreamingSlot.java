@@ -4,6 +4,7 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -54,7 +55,7 @@ record StreamingSlot(LocalInstance instance) {
     // The server syncs a file for this, which may take longer than an observation allows.
     instance.setQueryTimeout(instance.config().times().effect());
     try {
-      return new OwnedSettings(instance)
+      return new SettingsWriter(instance)
               .put(
                   Map.of(OwnedSettings.PRIMARY_SLOT, slot),
                   Deadline.in(instance.config().times().observation()))

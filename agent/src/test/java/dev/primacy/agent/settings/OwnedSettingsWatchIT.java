@@ -8,14 +8,17 @@ import dev.primacy.agent.server.TestServer;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -58,6 +61,14 @@ class OwnedSettingsWatchIT {
         assertThat(inEffect).as(setting).isNotEqualTo("off");
       }
     }
+    assertThat(primary.local.observe().server()).isInstanceOf(ObservedServer.Primary.class);
+    assertThat(primary.config.directory().autoConf().value("fsync"))
+        .as("an observation only reads")
+        .hasValue("off");
+    primary.local.noteGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
+    assertThat(primary.isPrimary()).isTrue();
+    assertThat(primary.config.directory().autoConf().value("fsync")).as("paused").hasValue("off");
+    primary.manage();
     assertThat(primary.isPrimary()).isTrue();
     for (String setting : CONSTANTS) {
       assertThat(primary.config.directory().autoConf().value(setting)).hasValue("on");
@@ -107,7 +118,7 @@ class OwnedSettingsWatchIT {
   }
 
   @Test
-  void aRuleThatSomebodyReplacedIsProvenAnew() throws Exception {
+  void aReplacedRuleIsProvenAnewAndARestartedPrimaryGetsTheSentinel() throws Exception {
     TestServer standby = cluster.standby("b", primary, 11);
     LoadRule rule = new LoadRule(4, DurabilityRule.any(1, List.of(standby.admission(11))));
     primary.does(rule);
@@ -117,23 +128,9 @@ class OwnedSettingsWatchIT {
     primary.does(rule);
     assertThat(primary.primary().loaded()).isPresent();
     assertThat(primary.sql("show synchronous_standby_names")).isEqualTo(rule.rule().standbyNames());
-  }
 
-  @Test
-  void aStandbyStaysOneThatAcknowledgesNothingIfItIsPromotedByHand() throws Exception {
-    TestServer standby = cluster.standby("b", primary, 11);
-    change(standby, OwnedSettings.STANDBY_NAMES, "");
-    assertThat(standby.standby().isDetached()).isFalse();
-    TestCluster.await()
-        .until(() -> standby.sql("show synchronous_standby_names").equals(DurabilityRule.SENTINEL));
-  }
+    // Its agent need not notice that it was down.
 
-  /** Its agent need not notice that it was down. */
-  @Test
-  void aPrimaryThatSomebodyRestartedAcknowledgesNothingIfItIsPromotedByHand() throws Exception {
-    TestServer standby = cluster.standby("b", primary, 11);
-    primary.does(new LoadRule(4, DurabilityRule.any(1, List.of(standby.admission(11)))));
-    assertThat(primary.primary().loaded()).isPresent();
     assertThat(primary.config.directory().startsAsStandby()).isTrue();
     primary.restartByHand();
     TestCluster.await()
@@ -151,6 +148,35 @@ class OwnedSettingsWatchIT {
     TestCluster.await()
         .until(() -> standby.sql("select count(*) from pg_db_role_setting").equals("1"));
     assertThat(standby.sql("show transaction_isolation")).isEqualTo("read committed");
+  }
+
+  @Test
+  void aPauseAndAReleaseWaitForAChangeThatHangs() throws Exception {
+    try (SuperuserSession blocker = primary.session()) {
+      blocker.execute("begin; lock pg_db_role_setting in share mode");
+      primary.local.remoteApply(Optional.of(true));
+      String waits =
+          "select count(*) from pg_locks where not granted and relation = 'pg_db_role_setting'::regclass";
+      TestCluster.await().until(() -> primary.isPrimary() && primary.sql(waits).equals("1"));
+      primary.local.noteGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
+      assertThat(primary.details().getUnfinishedChange()).isNotEmpty();
+    }
+    TestCluster.await().until(() -> primary.details().getUnfinishedChange().isEmpty());
+    assertThat(
+            primary.sql(
+                "select count(*) from pg_db_role_setting where setrole = 0 and setdatabase = 0"))
+        .isEqualTo("1");
+
+    primary
+        .local
+        .gate()
+        .run(
+            ChangeKind.WAL_RETENTION,
+            () -> {
+              primary.local.noteGoal(new Goal.Observe(true, true));
+              primary.refuses(new LocalEffect.LetGo(true));
+            });
+    assertThat(primary.facts().trouble().orElseThrow()).contains("has not ended");
   }
 
   private void execute(String statement) throws SQLException {

@@ -1,0 +1,150 @@
+package dev.primacy.postgres;
+
+import static dev.primacy.postgres.OwnedSettings.PRIMARY_CONNINFO;
+import static dev.primacy.postgres.OwnedSettings.RESTORE_COMMAND;
+import static dev.primacy.postgres.OwnedSettings.STANDBY_NAMES;
+import static dev.primacy.postgres.OwnedSettings.fileErrors;
+
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.Libc;
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.session.SqlText;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+
+/**
+ * Writes the server's {@code postgresql.auto.conf}, and reloads the server. It takes the {@link
+ * ServerStateLock}, so that no writer undoes another's change, and no observation sees half of one.
+ */
+public record SettingsWriter(LocalInstance instance) {
+  private static final Duration INTERVAL = Duration.ofMillis(1);
+  private static final String ALTER_SYSTEM_IS_OFF = "0A000"; // see allow_alter_system
+  private static final String LOADED =
+      "select current_setting('%s'), current_setting('%s'), current_setting('%s')"
+          .formatted(STANDBY_NAMES, PRIMARY_CONNINFO, RESTORE_COMMAND);
+
+  /** Makes the settings durable, and loads them if the server is running. */
+  public EffectOutcome put(Map<String, String> wanted, Deadline deadline)
+      throws SQLException, IOException {
+    return instance.lock().effect(() -> putLocked(wanted, deadline));
+  }
+
+  private EffectOutcome putLocked(Map<String, String> wanted, Deadline deadline)
+      throws SQLException, IOException {
+    Optional<Postmaster> running = instance.postmaster();
+    if (running.isEmpty()) {
+      write(wanted);
+      return EffectOutcome.DONE;
+    }
+    SuperuserSession session = instance.session();
+    boolean changed = alter(session, wanted);
+    if (changed || !isLoaded(session, wanted)) {
+      reload(running.get());
+    }
+    return deadline.await(INTERVAL, () -> isLoaded(session, wanted))
+        ? EffectOutcome.DONE
+        : EffectOutcome.failed("the server did not load its settings: " + fileErrors(session));
+  }
+
+  /** Gives a setting the value that it had in the file before; if that is empty, removes it. */
+  public void giveBack(String name, Optional<String> before) throws SQLException, IOException {
+    Optional<Postmaster> running = instance.postmaster();
+    String change =
+        before.map(value -> "set " + name + " = " + SqlText.literal(value)).orElse("reset " + name);
+    if (running.filter(Postmaster::acceptsSessions).isEmpty()
+        || !instance.lock().effect(() -> alterSystem(instance.session(), change))) {
+      edit(file ->
+          file.without(List.of(name))
+              .with(before.map(value -> Map.of(name, value)).orElse(Map.of())));
+    }
+    reload();
+  }
+
+  /** Returns false if the server does not allow that statement. */
+  private static boolean alterSystem(SuperuserSession session, String change) throws SQLException {
+    try {
+      session.execute("alter system " + change);
+      return true;
+    } catch (SQLException e) {
+      if (!ALTER_SYSTEM_IS_OFF.equals(e.getSQLState())) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  /** Writes the whole file at once. Used while the server is down or does not answer. */
+  public void write(Map<String, String> wanted) throws IOException {
+    edit(file -> file.with(wanted));
+  }
+
+  /** Changes the file without a reload. */
+  public void edit(UnaryOperator<AutoConf> change) throws IOException {
+    instance.lock().lock();
+    try {
+      DataDirectory directory = instance.directory();
+      DurableFiles.ensure(directory.autoConfFile(), change.apply(directory.autoConf()).text());
+    } finally {
+      instance.lock().unlock();
+    }
+  }
+
+  /** Lets the server read all its files again, if it runs. */
+  public void reload() throws IOException {
+    instance.postmaster().ifPresent(SettingsWriter::reload);
+  }
+
+  /** Returns false if that postmaster has ended. */
+  public static boolean reload(Postmaster postmaster) {
+    return postmaster.signal(Libc.SIGHUP);
+  }
+
+  /**
+   * Lets the server change the file, because it locks the file against changes by other sessions.
+   */
+  private boolean alter(SuperuserSession session, Map<String, String> wanted)
+      throws SQLException, IOException {
+    AutoConf file = instance.directory().autoConf();
+    boolean changed = false;
+    for (Map.Entry<String, String> setting : wanted.entrySet()) {
+      if (file.value(setting.getKey()).filter(setting.getValue()::equals).isEmpty()) {
+        if (!alterSystem(
+            session,
+            "set %s = %s".formatted(setting.getKey(), SqlText.literal(setting.getValue())))) {
+          write(wanted); // no other session can change the file either
+          return true;
+        }
+        changed = true;
+      }
+    }
+    return changed;
+  }
+
+  /**
+   * Returns whether this session sees the wanted values. Checks only the settings that change while
+   * the server runs.
+   */
+  private static boolean isLoaded(SuperuserSession session, Map<String, String> wanted)
+      throws SQLException {
+    Map<String, String> loaded =
+        session.one(
+            LOADED,
+            row ->
+                Map.of(
+                    STANDBY_NAMES, row.getString(1),
+                    PRIMARY_CONNINFO, row.getString(2),
+                    RESTORE_COMMAND, row.getString(3)));
+    return loaded.entrySet().stream()
+        .allMatch(s -> wanted.getOrDefault(s.getKey(), s.getValue()).equals(s.getValue()));
+  }
+}
