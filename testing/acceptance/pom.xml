@@ -31,11 +31,10 @@
       </exclusions>
     </dependency>
     <dependency>
-      <!-- Is tested before, so that its clusters do not slow the hosts down. -->
+      <!-- The test writer. Is also tested before, so that its clusters do not slow the hosts down. -->
       <groupId>dev.primacy</groupId>
       <artifactId>primacy-chaos</artifactId>
       <version>${project.version}</version>
-      <type>pom</type>
       <scope>test</scope>
       <exclusions>
         <exclusion>

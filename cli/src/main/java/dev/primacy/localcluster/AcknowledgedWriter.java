@@ -12,12 +12,10 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
@@ -29,13 +27,13 @@ import java.util.stream.Collectors;
  * stopped answering until a second thread gets an answer from it. Otherwise each attempt would cost
  * a whole timeout.
  */
-public final class AcknowledgedWriter implements AutoCloseable {
+public class AcknowledgedWriter implements AutoCloseable {
 
   private static final Duration RECONNECT_PAUSE = Duration.ofMillis(10);
   // A frozen server never answers. A longer limit would keep the application down for longer.
-  private static final Duration LONGEST_CALL = Duration.ofSeconds(1);
+  protected static final Duration LONGEST_CALL = Duration.ofSeconds(1);
   private static final String NAME = "primacy-writer";
-  private static final Duration LONGEST_COMPARISON = Duration.ofSeconds(60);
+
   private static final int FETCH = 10_000;
 
   /**
@@ -54,10 +52,11 @@ public final class AcknowledgedWriter implements AutoCloseable {
    */
   public record Comparison(int acknowledged, List<Integer> lost) {}
 
-  private final ConnectionString target;
+  protected final ConnectionString target;
   private final Duration pause;
   private final Duration timeout;
-  private final Thread thread;
+
+  private volatile Optional<Thread> thread = Optional.empty();
   private volatile boolean isRunning = true;
 
   // Guarded by this.
@@ -65,39 +64,26 @@ public final class AcknowledgedWriter implements AutoCloseable {
   private final List<Gap> gaps = new ArrayList<>();
   private int next = 1;
   private long lastAcknowledged;
-  private Duration longestPause = Duration.ZERO;
+
   private Optional<String> error = Optional.empty();
   private Optional<Address> lastServer = Optional.empty();
   private Optional<Address> silent = Optional.empty();
 
-  private AcknowledgedWriter(ConnectionString target, Duration pause, Duration timeout) {
-    this.target = target;
-    this.pause = pause;
-    this.timeout = timeout;
-    this.thread = Thread.ofPlatform().name("writer").daemon().unstarted(this::run);
-  }
-
   /**
-   * Creates the table and starts to write.
-   *
-   * @param pause the time between two rows
-   */
-  public static AcknowledgedWriter start(ConnectionString target, Duration pause)
-      throws SQLException {
-    return start(target, pause, LONGEST_CALL);
-  }
-
-  /**
-   * Creates the table and starts to write. With a long time limit, a slow server does not cause an
-   * error.
+   * Describes a writer without starting it.
    *
    * @param pause the time between two rows
    * @param timeout the time limit of each call, in whole seconds
    */
-  public static AcknowledgedWriter start(ConnectionString target, Duration pause, Duration timeout)
-      throws SQLException {
-    AcknowledgedWriter writer = new AcknowledgedWriter(target, pause, timeout);
-    try (Connection connection = writer.connect();
+  protected AcknowledgedWriter(ConnectionString target, Duration pause, Duration timeout) {
+    this.target = target;
+    this.pause = pause;
+    this.timeout = timeout;
+  }
+
+  /** Creates the table and starts to write. */
+  protected final void begin() throws SQLException {
+    try (Connection connection = connect();
         Statement statement = connection.createStatement()) {
       statement.execute(
           """
@@ -107,8 +93,7 @@ public final class AcknowledgedWriter implements AutoCloseable {
           """);
       statement.execute("truncate acknowledged_writes");
     }
-    writer.thread.start();
-    return writer;
+    thread = Optional.of(Thread.ofPlatform().name("writer").daemon().start(this::run));
   }
 
   private void run() {
@@ -217,16 +202,16 @@ public final class AcknowledgedWriter implements AutoCloseable {
   private synchronized void acknowledged(int id, Address server) {
     lastServer = Optional.of(server);
     long now = System.nanoTime();
-    if (lastAcknowledged != 0) {
-      Duration since = Duration.ofNanos(now - lastAcknowledged);
-      error.ifPresent(e -> gaps.add(new Gap(since, e)));
-      longestPause = since.compareTo(longestPause) > 0 ? since : longestPause;
-    }
+    Duration since = Duration.ofNanos(lastAcknowledged == 0 ? 0 : now - lastAcknowledged);
+    error.ifPresent(e -> gaps.add(new Gap(since, e)));
     error = Optional.empty();
     lastAcknowledged = now;
     acknowledged.set(id);
-    notifyAll();
+    onAcknowledged(since);
   }
+
+  /** Is called for each acknowledged row, while this writer is locked. */
+  protected void onAcknowledged(Duration sinceLastRow) {}
 
   private synchronized void failed(SQLException e) {
     if (error.isEmpty() && lastAcknowledged != 0) {
@@ -244,59 +229,6 @@ public final class AcknowledgedWriter implements AutoCloseable {
     return List.copyOf(gaps);
   }
 
-  /** Returns the longest time between two acknowledgements so far, with or without an error. */
-  public synchronized Duration longestPause() {
-    return longestPause;
-  }
-
-  /** Waits until the gap with this number (from 0) has ended; empty if that takes too long. */
-  public synchronized Optional<Gap> awaitGap(int number, Duration limit) {
-    return await(() -> gaps.size() > number, limit)
-        ? Optional.of(gaps.get(number))
-        : Optional.empty();
-  }
-
-  /** Waits until so many more rows are acknowledged; returns false if that takes too long. */
-  public synchronized boolean awaitMore(int rows, Duration limit) {
-    int before = acknowledged.cardinality();
-    return await(() -> acknowledged.cardinality() >= before + rows, limit);
-  }
-
-  private synchronized boolean await(BooleanSupplier preferred, Duration limit) {
-    long deadline = System.nanoTime() + limit.toNanos();
-    try {
-      while (!preferred.getAsBoolean()) {
-        long left = (deadline - System.nanoTime()) / 1_000_000;
-        if (left <= 0) {
-          return false;
-        }
-        wait(left);
-      }
-      return true;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
-  }
-
-  /**
-   * Compares the acknowledged rows with the table on the current primary. The time limit is longer
-   * than for writes, because this server may just have been too slow for the writer.
-   *
-   * <p>The server that acknowledged the last row is asked first. An old primary that wakes up also
-   * calls itself primary for a moment, and lacks the newer rows.
-   */
-  public Comparison compare() throws SQLException {
-    Rows rows = rows();
-    return compare(
-        rows.numbers(),
-        target.addresses().stream()
-            .sorted(
-                Comparator.comparing(address -> !rows.lastServer().equals(Optional.of(address))))
-            .toList(),
-        LONGEST_COMPARISON);
-  }
-
   /**
    * Compares only on the server that acknowledged the last row, and fails soon if that is silent.
    */
@@ -305,12 +237,7 @@ public final class AcknowledgedWriter implements AutoCloseable {
     return compare(rows.numbers(), List.of(rows.lastServer().orElseThrow()), timeout);
   }
 
-  /** Compares the acknowledged rows with the table on another server, such as a restored backup. */
-  public Comparison compareOn(Address server) throws SQLException {
-    return compare(rows().numbers(), List.of(server), LONGEST_COMPARISON);
-  }
-
-  private Comparison compare(BitSet expected, List<Address> servers, Duration limit)
+  protected final Comparison compare(BitSet expected, List<Address> servers, Duration limit)
       throws SQLException {
     BitSet found = new BitSet();
     try (Connection connection = connect(servers, "primary", limit);
@@ -329,9 +256,10 @@ public final class AcknowledgedWriter implements AutoCloseable {
     return new Comparison(count, expected.stream().boxed().toList());
   }
 
-  private record Rows(BitSet numbers, Optional<Address> lastServer) {}
+  /** The acknowledged rows, and the server that acknowledged the last one. */
+  protected record Rows(BitSet numbers, Optional<Address> lastServer) {}
 
-  private synchronized Rows rows() {
+  protected final synchronized Rows rows() {
     return new Rows((BitSet) acknowledged.clone(), lastServer);
   }
 
@@ -371,9 +299,13 @@ public final class AcknowledgedWriter implements AutoCloseable {
   @Override
   public void close() {
     isRunning = false;
-    LockSupport.unpark(thread);
+    thread.ifPresent(this::awaitEnd);
+  }
+
+  private void awaitEnd(Thread writing) {
+    LockSupport.unpark(writing);
     try {
-      thread.join(timeout);
+      writing.join(timeout);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

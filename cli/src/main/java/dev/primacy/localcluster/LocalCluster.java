@@ -3,15 +3,11 @@ package dev.primacy.localcluster;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.ConfigurationSetting;
 import dev.primacy.api.v1.CreateClusterRequest;
-import dev.primacy.api.v1.ExplainRequest;
-import dev.primacy.api.v1.ExplainResponse;
 import dev.primacy.api.v1.HistoryRequest;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.OperatorServiceGrpc.OperatorServiceBlockingStub;
-import dev.primacy.api.v1.ReinitNodeRequest;
-import dev.primacy.api.v1.ResumeRequest;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.SwitchoverCheck;
@@ -21,7 +17,6 @@ import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.core.document.ConfigurationKeys;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ConnectionString;
@@ -37,26 +32,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three managers and some PostgreSQL nodes with their agents, as processes of this host. It can
- * start, stop, kill and freeze each of them.
+ * Three managers and some PostgreSQL nodes with their agents, as processes of this host. The tests
+ * extend it with faults.
  */
-public final class LocalCluster implements AutoCloseable {
+public class LocalCluster implements AutoCloseable {
 
   // After a bulk load, the primary may have written much that no manager has seen: see ADR 0016.
   private static final long MOST_LOST_BYTES = 1L << 30;
-  private static final Duration ANSWER = Duration.ofSeconds(2);
+  protected static final Duration ANSWER = Duration.ofSeconds(2);
   private static final Duration LEADER_AGREED = Duration.ofMinutes(1);
   private static final Duration POLL = Duration.ofMillis(200);
   // The log may grow by a few entries between two queries.
   private static final long CAUGHT_UP = 5;
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
+
   private static final Duration MANAGERS_UP = Duration.ofMinutes(1);
   private static final Duration READY = Duration.ofMinutes(1);
   private static final Set<SwitchoverCheck> COMING =
@@ -73,7 +67,7 @@ public final class LocalCluster implements AutoCloseable {
   private final LocalClusterProcesses processes;
   private @Nullable ManagerClient managers; // guarded by this
 
-  private LocalCluster(
+  protected LocalCluster(
       LocalClusterLayout.Spec spec, Optional<HostPlacement> placement, boolean learns) {
     this.plan = LocalClusterLayout.of(spec, placement.orElseGet(() -> Ports.ofThisHost(ports)));
     this.processes =
@@ -82,25 +76,24 @@ public final class LocalCluster implements AutoCloseable {
 
   /** Writes all files that the processes need, but starts none. */
   public static LocalCluster prepare(LocalClusterLayout.Spec spec) {
-    return written(new LocalCluster(spec, Optional.empty(), false));
-  }
-
-  /** Writes all files for a cluster on the given hosts, but starts no process. */
-  public static LocalCluster prepare(LocalClusterLayout.Spec spec, HostPlacement placement) {
-    return written(new LocalCluster(spec, Optional.of(placement), false));
+    LocalCluster cluster = new LocalCluster(spec, Optional.empty(), false);
+    cluster.writeFiles();
+    return cluster;
   }
 
   /** Writes all files for a cluster whose processes save a start-up cache when they end. */
   static LocalCluster prepareToLearn(LocalClusterLayout.Spec spec) {
-    return written(new LocalCluster(spec, Optional.empty(), true));
+    LocalCluster cluster = new LocalCluster(spec, Optional.empty(), true);
+    cluster.writeFiles();
+    return cluster;
   }
 
-  private static LocalCluster written(LocalCluster cluster) {
+  /** Writes all files, or leaves none. */
+  protected final void writeFiles() {
     try {
-      cluster.write();
-      return cluster;
+      write();
     } catch (CommandFailure e) {
-      cluster.removeFiles();
+      removeFiles();
       throw e;
     }
   }
@@ -122,25 +115,12 @@ public final class LocalCluster implements AutoCloseable {
     return plan;
   }
 
-  /** Starts all processes and waits until the cluster is ready, with progress messages. */
-  public void start(Duration limit, Consumer<String> progress) {
-    start(Map.of(), limit, progress);
-  }
-
-  /** The same, with further keys of the cluster's configuration. */
-  public void start(Map<String, String> settings, Duration limit, Consumer<String> progress) {
-    startManagers(progress);
-    startNodes(settings, progress);
-    awaitSteady(limit, progress);
-    makeApplication(progress);
-  }
-
-  void startManagers(Consumer<String> progress) {
+  protected final void startManagers(Consumer<String> progress) {
     progress.accept("starting %d managers".formatted(plan.managers().size()));
     processes.startManagers();
   }
 
-  void startNodes(Map<String, String> settings, Consumer<String> progress) {
+  protected final void startNodes(Map<String, String> settings, Consumer<String> progress) {
     var _ =
         await("the managers to elect a leader", MANAGERS_UP, status -> leader(status).isPresent());
     progress.accept("creating cluster " + plan.cluster());
@@ -153,7 +133,7 @@ public final class LocalCluster implements AutoCloseable {
     processes.startAgents();
   }
 
-  void makeApplication(Consumer<String> progress) {
+  protected final void makeApplication(Consumer<String> progress) {
     progress.accept("creating role and database " + LocalClusterLayout.APPLICATION);
     server(primary()).makeApplication();
   }
@@ -217,31 +197,9 @@ public final class LocalCluster implements AutoCloseable {
     }
   }
 
-  /** Explains the last change of primary. */
-  public ExplainResponse explain() {
-    ExplainRequest last = ExplainRequest.newBuilder().setCluster(plan.cluster().name()).build();
-    return ask(operator -> operator.explain(last));
-  }
-
   public HistoryResponse history() {
     HistoryRequest whole = HistoryRequest.newBuilder().setCluster(plan.cluster().name()).build();
     return ask(operator -> operator.history(whole));
-  }
-
-  /** Does what {@code primacy resume} does; returns how many failovers had been counted. */
-  public int resumeFailovers() {
-    ResumeRequest request = ResumeRequest.newBuilder().setCluster(plan.cluster().name()).build();
-    return ask(operator -> operator.resume(request)).getCounted();
-  }
-
-  /** Does what {@code primacy reinit} does. */
-  public void reinit(NodeId node) {
-    ReinitNodeRequest request =
-        ReinitNodeRequest.newBuilder()
-            .setCluster(plan.cluster().name())
-            .setNode(node.name())
-            .build();
-    var _ = ask(operator -> operator.reinitNode(request));
   }
 
   /** Returns the current primary. */
@@ -280,72 +238,8 @@ public final class LocalCluster implements AutoCloseable {
             });
   }
 
-  /** Waits until a running manager says that it is the leader; false if that takes too long. */
-  public boolean awaitLeader(Duration limit) {
-    long deadline = System.nanoTime() + limit.toNanos();
-    while (deadline - System.nanoTime() > 0) {
-      boolean leads =
-          plan.managers().stream()
-              .filter(m -> processes.manager(m.id()).isAlive())
-              .anyMatch(this::leads);
-      if (leads) {
-        return true;
-      }
-      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
-    }
-    return false;
-  }
-
-  /** Returns the number of the host on which a node runs, and the manager beside it. */
-  public int host(NodeId node) {
-    return plan.nodes().stream().map(PlannedNode::id).toList().indexOf(node);
-  }
-
-  /** Returns the manager on the same host as the node, if there is one. */
-  public Optional<ManagerId> managerBeside(NodeId node) {
-    return plan.managers().stream().skip(host(node)).map(PlannedManager::id).findFirst();
-  }
-
-  public void startManager(ManagerId id) {
-    processes.manager(id).start();
-  }
-
-  public void killManager(ManagerId id) {
-    processes.manager(id).kill();
-  }
-
   public FrozenProcesses freezeManager(ManagerId id) {
     return FrozenProcesses.of(processes.manager(id).handle().stream().toList());
-  }
-
-  /** Kills the agent and all processes of its server, as if the host had crashed. */
-  public void killHost(NodeId node) {
-    List<ProcessHandle> server = server(node).processes();
-    processes.agent(node).kill();
-    server.forEach(ProcessHandle::destroyForcibly);
-  }
-
-  /** Freezes the agent and all processes of its server, until the result is closed. */
-  public FrozenProcesses freezeHost(NodeId node) {
-    List<ProcessHandle> all = new ArrayList<>(processes.agent(node).handle().stream().toList());
-    all.addAll(server(node).processes());
-    return FrozenProcesses.of(all);
-  }
-
-  /** Freezes only the PostgreSQL server. */
-  public FrozenProcesses freezeServer(NodeId node) {
-    return FrozenProcesses.of(server(node).processes());
-  }
-
-  /** Freezes only the agent. */
-  public FrozenProcesses freezeAgent(NodeId node) {
-    return FrozenProcesses.of(processes.agent(node).handle().stream().toList());
-  }
-
-  /** Returns what would prevent a switchover, and what it would cost. */
-  public SwitchoverResponse wouldSwitchover(NodeId to) {
-    SwitchoverRequest request = switchoverTo(to).setDryRun(true).build();
-    return ask(operator -> operator.switchover(request));
   }
 
   /**
@@ -394,22 +288,7 @@ public final class LocalCluster implements AutoCloseable {
     }
   }
 
-  /** Whether this manager says that it is the leader; false while it does not answer. */
-  private boolean leads(PlannedManager manager) {
-    try (ManagerClient one =
-        new ManagerClient(List.of(manager.api()), ANSWER, plan.certificate())) {
-      return one
-          .query(operator -> operator.status(StatusRequest.getDefaultInstance()))
-          .getManagersList()
-          .stream()
-          .filter(m -> m.getId().equals(manager.id().name()))
-          .anyMatch(m -> m.getRole() == ManagerRole.MANAGER_ROLE_LEADER);
-    } catch (CommandFailure e) {
-      return false;
-    }
-  }
-
-  private SwitchoverRequest.Builder switchoverTo(NodeId to) {
+  protected final SwitchoverRequest.Builder switchoverTo(NodeId to) {
     return SwitchoverRequest.newBuilder()
         .setCluster(plan.cluster().name())
         .setTo(to.name())
@@ -424,43 +303,14 @@ public final class LocalCluster implements AutoCloseable {
     }
   }
 
-  private synchronized <T> T ask(Function<OperatorServiceBlockingStub, T> question) {
+  protected final synchronized <T> T ask(Function<OperatorServiceBlockingStub, T> question) {
     if (managers == null) {
       managers = new ManagerClient(plan.managerAddresses(), ANSWER, plan.certificate());
     }
     return managers.leader(question);
   }
 
-  /** Returns the process of a node's agent; empty if it does not run. */
-  public Optional<ProcessHandle> agent(NodeId node) {
-    return processes.agent(node).handle();
-  }
-
-  public void startAgent(NodeId node) {
-    processes.agent(node).start();
-  }
-
-  public void killAgent(NodeId node) {
-    processes.agent(node).kill();
-  }
-
-  /** Returns the process IDs of the running managers. */
-  public List<Long> managerPids() {
-    return pids(processes.managers());
-  }
-
-  /** Returns the process IDs of the running agents. */
-  public List<Long> agentPids() {
-    return pids(processes.agents());
-  }
-
-  private static List<Long> pids(List<RestartableProcess> children) {
-    return children.stream()
-        .flatMap(child -> child.handle().map(ProcessHandle::pid).stream())
-        .toList();
-  }
-
-  LocalClusterProcesses processes() {
+  protected final LocalClusterProcesses processes() {
     return processes;
   }
 

@@ -18,7 +18,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** The processes of a local cluster: managers, agents, and the servers that the agents start. */
-final class LocalClusterProcesses {
+public final class LocalClusterProcesses {
 
   /** The name of the start-up cache that a process saves in its directory. */
   static final String LEARNT = "learnt.aot";
@@ -114,11 +114,11 @@ final class LocalClusterProcesses {
     agents.values().forEach(RestartableProcess::start);
   }
 
-  RestartableProcess manager(ManagerId id) {
+  public RestartableProcess manager(ManagerId id) {
     return require(managers, id);
   }
 
-  RestartableProcess agent(NodeId node) {
+  public RestartableProcess agent(NodeId node) {
     return require(agents, node);
   }
 
@@ -131,11 +131,11 @@ final class LocalClusterProcesses {
         .orElseThrow(() -> new IllegalArgumentException("no " + key + " among " + all.keySet()));
   }
 
-  List<RestartableProcess> managers() {
+  public List<RestartableProcess> managers() {
     return List.copyOf(managers.values());
   }
 
-  List<RestartableProcess> agents() {
+  public List<RestartableProcess> agents() {
     return List.copyOf(agents.values());
   }
 

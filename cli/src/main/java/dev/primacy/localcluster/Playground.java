@@ -97,8 +97,7 @@ public final class Playground {
     cluster.awaitSteady(STEADY, progress);
     cluster.makeApplication(progress);
     try {
-      WriterHistory history =
-          new WriterHistory(AcknowledgedWriter.start(cluster.connectionString(), BETWEEN_ROWS));
+      WriterHistory history = new WriterHistory(cluster.connectionString(), BETWEEN_ROWS);
       writer = Optional.of(history);
       return history;
     } catch (SQLException e) {

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** A process of the playground, which can be restarted: a manager or an agent. */
-final class RestartableProcess {
+public final class RestartableProcess {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -54,7 +54,7 @@ final class RestartableProcess {
     return name;
   }
 
-  synchronized void start() {
+  public synchronized void start() {
     if (isAlive() || isRetired) {
       return;
     }
@@ -68,7 +68,7 @@ final class RestartableProcess {
     }
   }
 
-  synchronized boolean isAlive() {
+  public synchronized boolean isAlive() {
     return process.map(Process::isAlive).orElse(false);
   }
 
@@ -77,7 +77,7 @@ final class RestartableProcess {
     return process.isPresent() && !isAlive() && !isKilledByUs && !isRetired;
   }
 
-  synchronized Optional<ProcessHandle> handle() {
+  public synchronized Optional<ProcessHandle> handle() {
     return process.filter(Process::isAlive).map(Process::toHandle);
   }
 
@@ -97,7 +97,7 @@ final class RestartableProcess {
   }
 
   /** Sends SIGKILL, and waits until the process has ended. */
-  synchronized void kill() {
+  public synchronized void kill() {
     isKilledByUs = true;
     process.ifPresent(Process::destroyForcibly);
     awaitEnd();

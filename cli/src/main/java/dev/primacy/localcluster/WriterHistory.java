@@ -1,6 +1,8 @@
 package dev.primacy.localcluster;
 
+import dev.primacy.operatorclient.ConnectionString;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -16,8 +18,10 @@ public final class WriterHistory {
   /** A gap, and the comparison that was made after it. */
   public record Failover(AcknowledgedWriter.Gap gap, AcknowledgedWriter.Comparison comparison) {}
 
-  WriterHistory(AcknowledgedWriter writer) {
-    this.writer = writer;
+  /** Starts the writer. */
+  WriterHistory(ConnectionString target, Duration betweenRows) throws SQLException {
+    writer = new AcknowledgedWriter(target, betweenRows, AcknowledgedWriter.LONGEST_CALL);
+    writer.begin();
   }
 
   /** Returns how many rows were acknowledged. */

@@ -3,7 +3,7 @@ package dev.primacy.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.localcluster.AcknowledgedWriter;
+import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -69,7 +69,7 @@ class AdoptionOnDebianIT extends OnFreshHosts {
         "find /etc/postgresql* %s/*.conf -type f | sort | xargs md5sum".formatted(DATA);
     String files = onEachHost(checksums);
     String postmasters = onEachHost(PID);
-    try (AcknowledgedWriter writer = startPatientWriter(SHOP);
+    try (ChaosWriter writer = startPatientWriter(SHOP);
         Connection onPrimary = connect("pg1");
         Connection onStandby = connect("pg2")) {
       assertThat(shell(PLAYBOOK + "adopt"))
@@ -142,7 +142,7 @@ class AdoptionOnDebianIT extends OnFreshHosts {
   @Order(5)
   void handsOverAtAShutdownAndFailsOverAfterACrash()
       throws IOException, InterruptedException, SQLException {
-    try (AcknowledgedWriter writer = startWriter(SHOP)) {
+    try (ChaosWriter writer = startWriter(SHOP)) {
       hosts.orElseThrow().reboot("pg1");
       awaitOutput("pg1", "cat /proc/$(" + PID + ")/cgroup", "primacy-agent.service");
       String primary = awaitSteady();
@@ -189,7 +189,7 @@ class AdoptionOnDebianIT extends OnFreshHosts {
   void goesBackWhenPgUpgradeFailsAndThenUpgradesWithoutLosingARow()
       throws IOException, InterruptedException, SQLException {
     String primary = awaitSteady();
-    try (AcknowledgedWriter writer = startWriter(SHOP)) {
+    try (ChaosWriter writer = startWriter(SHOP)) {
       // No check finds that the new version lacks this column.
       String view = "create view old as select checkpoints_timed from pg_stat_bgwriter";
       String _ = shell("ssh %s '%s'".formatted(primary, psql(view)));
@@ -226,7 +226,7 @@ class AdoptionOnDebianIT extends OnFreshHosts {
       throws IOException, InterruptedException, SQLException {
     String _ = onEachHost("/var/lib/primacy/major-upgrade/delete-old-version");
     String primary = awaitSteady();
-    try (AcknowledgedWriter writer = startWriter(SHOP)) {
+    try (ChaosWriter writer = startWriter(SHOP)) {
       int gaps = writer.gaps().size();
       String _ = shell("ssh %s 'kill -KILL $(%s)'".formatted(primary, PID.replace(DATA, NEW_DATA)));
       assertThat(writer.awaitGap(gaps, TIMEOUT)).as("a failover").isPresent();
@@ -251,7 +251,7 @@ class AdoptionOnDebianIT extends OnFreshHosts {
     }
     awaitOutput(
         primary, psql("select state, count(*) from pg_stat_replication group by 1"), "streaming|2");
-    try (AcknowledgedWriter writer = startWriter(SHOP)) {
+    try (ChaosWriter writer = startWriter(SHOP)) {
       assertNothingLost(writer);
     }
   }

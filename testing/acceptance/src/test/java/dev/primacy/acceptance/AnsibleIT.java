@@ -3,8 +3,8 @@ package dev.primacy.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.core.id.Address;
-import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -101,7 +101,7 @@ class AnsibleIT extends OnFreshHosts {
             database.user(),
             database.database(),
             database.password());
-    try (AcknowledgedWriter writer = startPatientWriter(byVirtualIp)) {
+    try (ChaosWriter writer = startPatientWriter(byVirtualIp)) {
       String dryRun = blocks.next().strip() + ONE_HOST;
       keepsWhatAnOperatorHasSet(dryRun);
       String mistake = "-e '{primacy_parameters: {work_mm: 8MB}}'";
@@ -121,7 +121,7 @@ class AnsibleIT extends OnFreshHosts {
       assertThat(writer.gaps()).as("an upgrade stops no writes").isEmpty();
       assertNothingLost(writer);
     }
-    try (AcknowledgedWriter writer = startWriter(database)) {
+    try (ChaosWriter writer = startWriter(database)) {
       String _ =
           shell(
               "ssh %s kill -KILL %s"

@@ -3,6 +3,7 @@ package dev.primacy.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,7 +56,7 @@ class InstallationIT extends OnFreshHosts {
       throws IOException, InterruptedException, SQLException {
     DebianHosts all = hosts.orElseThrow();
     String primary = awaitSteady();
-    try (AcknowledgedWriter writer = startWriter(createDatabase(primary))) {
+    try (ChaosWriter writer = startWriter(createDatabase(primary))) {
       String first = postmaster("pg1");
       upgrade(primary); // before the faults, which are meant for this build
       assertThat(postmaster("pg1")).as("an upgrade restarts no PostgreSQL").isEqualTo(first);
@@ -88,7 +89,7 @@ class InstallationIT extends OnFreshHosts {
 
   /** Breaks the primary's host, and mends it after the failover. Returns the new primary. */
   private static String failOver(
-      AcknowledgedWriter writer,
+      ChaosWriter writer,
       String fault,
       String primary,
       Consumer<String> breaks,
@@ -105,7 +106,7 @@ class InstallationIT extends OnFreshHosts {
     return next;
   }
 
-  private static List<AcknowledgedWriter.Gap> after(AcknowledgedWriter writer, int gaps) {
+  private static List<AcknowledgedWriter.Gap> after(ChaosWriter writer, int gaps) {
     return writer.gaps().subList(gaps, writer.gaps().size());
   }
 

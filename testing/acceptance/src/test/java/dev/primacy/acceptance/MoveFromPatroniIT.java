@@ -3,8 +3,8 @@ package dev.primacy.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.core.id.Address;
-import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
 import java.io.InputStream;
@@ -147,7 +147,7 @@ class MoveFromPatroniIT extends OnFreshHosts {
         PGPASSWORD=secret pgbench -n -T 3600 -h 127.0.0.1 -p 5000 -U app -c 2 -R 20 -b tpcb-like -f wal.sql app >load.log 2>&1 &
         END
         """);
-    try (AcknowledgedWriter writer = startPatientWriter(haproxy)) {
+    try (ChaosWriter writer = startPatientWriter(haproxy)) {
       assertThat(awaitSteady()).as("check under load").isEqualTo(primary);
       int gaps = writer.gaps().size();
       hosts.orElseThrow().kill(primary);

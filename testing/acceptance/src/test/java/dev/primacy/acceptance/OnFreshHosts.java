@@ -2,6 +2,7 @@ package dev.primacy.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.operatorclient.ConnectionString;
@@ -136,22 +137,22 @@ abstract class OnFreshHosts {
   }
 
   /** Writes from now on, as an application does. */
-  static AcknowledgedWriter startWriter(ConnectionString database) throws SQLException {
-    return writing(AcknowledgedWriter.start(database, PAUSE));
+  static ChaosWriter startWriter(ConnectionString database) throws SQLException {
+    return writing(ChaosWriter.start(database, PAUSE));
   }
 
   /** The same, for where no call may fail. Three hosts on one machine may stall for a second. */
-  static AcknowledgedWriter startPatientWriter(ConnectionString database) throws SQLException {
-    return writing(AcknowledgedWriter.start(database, PAUSE, Duration.ofSeconds(5)));
+  static ChaosWriter startPatientWriter(ConnectionString database) throws SQLException {
+    return writing(ChaosWriter.start(database, PAUSE, Duration.ofSeconds(5)));
   }
 
-  private static AcknowledgedWriter writing(AcknowledgedWriter writer) {
+  private static ChaosWriter writing(ChaosWriter writer) {
     assertThat(writer.awaitMore(SOME_ROWS, TIMEOUT)).isTrue();
     return writer;
   }
 
   /** Fails if the cluster has lost an acknowledged row. */
-  static void assertNothingLost(AcknowledgedWriter writer) throws SQLException {
+  static void assertNothingLost(ChaosWriter writer) throws SQLException {
     AcknowledgedWriter.Comparison rows = writer.compare();
     System.out.println(rows.acknowledged() + " rows acknowledged, lost " + rows.lost());
     assertThat(rows.lost()).isEmpty();

@@ -20,7 +20,7 @@ import java.util.function.Predicate;
  * The cluster that the benchmark breaks, with a network of its own if the test needs one. Each
  * method that causes a fault returns the {@link Repair} for it.
  */
-public record ClusterUnderTest(LocalCluster cluster, Optional<HostNetworkNamespaces> networks)
+public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespaces> networks)
     implements FailoverCluster, AutoCloseable {
 
   /** Ends a fault and repairs its consequences. */
@@ -34,7 +34,7 @@ public record ClusterUnderTest(LocalCluster cluster, Optional<HostNetworkNamespa
   /** Prepares a cluster without starting it. */
   public static ClusterUnderTest prepare(LocalClusterLayout.Spec spec, boolean onNetworks) {
     if (!onNetworks) {
-      return new ClusterUnderTest(LocalCluster.prepare(spec), Optional.empty());
+      return new ClusterUnderTest(new ChaosCluster(spec, Optional.empty()), Optional.empty());
     }
     OwnNetwork.obstacle()
         .ifPresent(why -> {
@@ -42,7 +42,8 @@ public record ClusterUnderTest(LocalCluster cluster, Optional<HostNetworkNamespa
               Exit.CONFIGURATION, "this fault needs network namespaces: " + why);
         });
     HostNetworkNamespaces networks = HostNetworkNamespaces.make(spec.nodes());
-    return new ClusterUnderTest(LocalCluster.prepare(spec, networks), Optional.of(networks));
+    return new ClusterUnderTest(
+        new ChaosCluster(spec, Optional.of(networks)), Optional.of(networks));
   }
 
   /** Stops the cluster and its network. It may be called twice. */

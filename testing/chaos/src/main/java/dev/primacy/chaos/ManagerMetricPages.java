@@ -1,6 +1,5 @@
 package dev.primacy.chaos;
 
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TlsFiles;
@@ -25,7 +24,7 @@ public record ManagerMetricPages(List<String> lines) {
 
   private static final int TIMEOUT_MILLIS = 20_000;
 
-  public static ManagerMetricPages of(LocalCluster cluster) throws IOException {
+  public static ManagerMetricPages of(ChaosCluster cluster) throws IOException {
     Optional<TlsFiles> tls = cluster.plan().certificate();
     List<String> lines = new ArrayList<>();
     for (PlannedManager manager : cluster.plan().managers()) {

@@ -1,6 +1,5 @@
 package dev.primacy.chaos;
 
-import dev.primacy.localcluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,16 +23,16 @@ public record MemoryUsage(long managers, long agents) {
     return new MemoryUsage(Math.max(managers, other.managers), Math.max(agents, other.agents));
   }
 
-  public static MemoryUsage of(LocalCluster cluster) {
+  public static MemoryUsage of(ChaosCluster cluster) {
     return of(cluster, "VmRSS:");
   }
 
   /** Returns the most that the running processes have ever needed. */
-  public static MemoryUsage peakOf(LocalCluster cluster) {
+  public static MemoryUsage peakOf(ChaosCluster cluster) {
     return of(cluster, "VmHWM:");
   }
 
-  private static MemoryUsage of(LocalCluster cluster, String field) {
+  private static MemoryUsage of(ChaosCluster cluster, String field) {
     return new MemoryUsage(
         largest(cluster.managerPids(), field), largest(cluster.agentPids(), field));
   }

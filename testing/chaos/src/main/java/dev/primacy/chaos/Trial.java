@@ -52,16 +52,16 @@ public final class Trial implements AutoCloseable {
   }
 
   private final FailoverCluster cluster;
-  private final AcknowledgedWriter writer;
+  private final ChaosWriter writer;
   private AcknowledgedWriter.Comparison before = new AcknowledgedWriter.Comparison(0, List.of());
 
-  private Trial(FailoverCluster cluster, AcknowledgedWriter writer) {
+  private Trial(FailoverCluster cluster, ChaosWriter writer) {
     this.cluster = cluster;
     this.writer = writer;
   }
 
   public static Trial prepare(FailoverCluster cluster) throws SQLException {
-    return new Trial(cluster, AcknowledgedWriter.start(cluster.connectionString(), WRITE_PAUSE));
+    return new Trial(cluster, ChaosWriter.start(cluster.connectionString(), WRITE_PAUSE));
   }
 
   /** Waits until all is well, with the primary on the host where the scenario needs it. */

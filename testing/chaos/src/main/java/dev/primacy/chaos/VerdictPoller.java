@@ -3,7 +3,6 @@ package dev.primacy.chaos;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.Verdict;
-import dev.primacy.localcluster.LocalCluster;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -29,7 +28,7 @@ public final class VerdictPoller implements AutoCloseable {
           Verdict.VERDICT_STORAGE_HUNG,
           Verdict.VERDICT_STATE_LOST);
 
-  private final LocalCluster cluster;
+  private final ChaosCluster cluster;
   private final Thread thread;
   private volatile boolean isWatching = true;
 
@@ -37,12 +36,12 @@ public final class VerdictPoller implements AutoCloseable {
   private final SortedMap<Verdict, Integer> times = new TreeMap<>();
   private Optional<Verdict> last = Optional.empty();
 
-  private VerdictPoller(LocalCluster cluster) {
+  private VerdictPoller(ChaosCluster cluster) {
     this.cluster = cluster;
     this.thread = Thread.ofPlatform().name("verdicts").daemon().unstarted(this::watch);
   }
 
-  public static VerdictPoller of(LocalCluster cluster) {
+  public static VerdictPoller of(ChaosCluster cluster) {
     VerdictPoller seen = new VerdictPoller(cluster);
     seen.thread.start();
     return seen;

@@ -3,7 +3,6 @@ package dev.primacy.chaos;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.TestPorts;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,7 +15,7 @@ import java.util.stream.Stream;
 record AddedHost(String name, String address, Run.Started process) implements AutoCloseable {
 
   /** Starts it with a configuration that names one manager of the group, and itself. */
-  static AddedHost start(LocalCluster cluster, String name, String host) throws IOException {
+  static AddedHost start(ChaosCluster cluster, String name, String host) throws IOException {
     Path directory = Files.createDirectories(cluster.plan().directory().resolve(host));
     List<String> own = freeAddresses();
     StringBuilder peers = new StringBuilder();

@@ -9,8 +9,6 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.metrics.Page;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
@@ -33,7 +31,7 @@ class AdoptionIT {
   private static final NodeId N3 = new NodeId("n3");
   private static final List<NodeId> NODES = List.of(N1, N2, N3);
 
-  private final LocalCluster cluster = CLUSTER.cluster();
+  private final ChaosCluster cluster = CLUSTER.cluster();
   private final HandMadeCluster byHand = new HandMadeCluster(cluster);
 
   @Test
@@ -45,9 +43,8 @@ class AdoptionIT {
     refuseBadNodes();
     assertThat(fingerprints()).isEqualTo(untouched);
 
-    try (AcknowledgedWriter writer =
-        AcknowledgedWriter.start(
-            cluster.connectionString(), Duration.ofMillis(2), RealCluster.SOON)) {
+    try (ChaosWriter writer =
+        ChaosWriter.start(cluster.connectionString(), Duration.ofMillis(2), RealCluster.SOON)) {
       adoptUnderWrites(writer);
       keepWhatTheServersHad();
       failOver(writer);
@@ -145,7 +142,7 @@ class AdoptionIT {
   }
 
   /** A server that keeps its process was neither restarted nor cloned. */
-  private void adoptUnderWrites(AcknowledgedWriter writer) throws Exception {
+  private void adoptUnderWrites(ChaosWriter writer) throws Exception {
     List<Long> before = postmasters();
     interruptAnAdoption();
     assertThat(run(0, "adopt", "--yes")).contains("loses no acknowledged commit", "1 of (n2 n3)");
@@ -197,7 +194,7 @@ class AdoptionIT {
         .hasMessageContaining("pg_hba.conf");
   }
 
-  private void failOver(AcknowledgedWriter writer) {
+  private void failOver(ChaosWriter writer) {
     cluster.killHost(N1);
     cluster.await(
         "a new primary",
@@ -210,7 +207,7 @@ class AdoptionIT {
     await().atMost(RealCluster.SOON).until(() -> Files.exists(byHand.archive().resolve(file)));
   }
 
-  private void release(AcknowledgedWriter writer) {
+  private void release(ChaosWriter writer) {
     List<Long> before = postmasters();
     int gaps = writer.gaps().size();
     assertThat(run(0, "release", "--yes")).contains("is released");
@@ -223,7 +220,7 @@ class AdoptionIT {
     run(0, "check", "--wait", "30s");
   }
 
-  private void restartWithoutPrimacy(AcknowledgedWriter writer) throws IOException {
+  private void restartWithoutPrimacy(ChaosWriter writer) throws IOException {
     NodeId primary = cluster.primary();
     NODES.forEach(cluster::killAgent);
     for (NodeId node : NODES) {
@@ -257,7 +254,7 @@ class AdoptionIT {
         .getClusters(0);
   }
 
-  private static void awaitWrites(AcknowledgedWriter writer) {
+  private static void awaitWrites(ChaosWriter writer) {
     assertThat(writer.awaitMore(50, RealCluster.SOON)).isTrue();
   }
 

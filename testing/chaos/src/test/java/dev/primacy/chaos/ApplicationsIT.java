@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
@@ -46,13 +45,13 @@ class ApplicationsIT {
 
   private static OtherProgram prometheus;
 
-  private final LocalCluster cluster = CLUSTER.cluster();
+  private final ChaosCluster cluster = CLUSTER.cluster();
   private final Path directory = cluster.plan().directory();
 
   /** It needs a quarter of a minute for its first samples, in which the other tests can run. */
   @BeforeAll
   static void startPrometheus() throws IOException {
-    LocalCluster cluster = CLUSTER.cluster();
+    ChaosCluster cluster = CLUSTER.cluster();
     copyToCluster(ALERTS);
     Files.writeString(
         cluster.plan().directory().resolve("prometheus.yml"),

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.Verification;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
@@ -30,7 +29,7 @@ class BackupGuideIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.of(2);
 
-  private final LocalCluster cluster = CLUSTER.cluster();
+  private final ChaosCluster cluster = CLUSTER.cluster();
   private final Path root = cluster.plan().directory();
 
   @Test

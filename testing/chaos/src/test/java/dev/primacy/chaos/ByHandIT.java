@@ -5,9 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.FrozenProcesses;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.localcluster.NodePostgres;
@@ -30,8 +28,8 @@ class ByHandIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
-  private LocalCluster cluster;
-  private AcknowledgedWriter writer;
+  private ChaosCluster cluster;
+  private ChaosWriter writer;
 
   @BeforeEach
   void startWriter() throws SQLException {

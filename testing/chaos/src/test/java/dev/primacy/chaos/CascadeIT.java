@@ -5,9 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.FrozenProcesses;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.postgres.process.Libc;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,15 +29,15 @@ class CascadeIT {
   private static final String COPIES =
       "select count(*) from pg_replication_slots where synced and not temporary";
 
-  private final LocalCluster cluster = CLUSTER.cluster();
+  private final ChaosCluster cluster = CLUSTER.cluster();
   private final HandMadeCluster byHand = new HandMadeCluster(cluster);
 
   @Test
   void aCascadeIsAdoptedSurvivesItsUpstreamAndThePrimaryAndIsReleased() throws Exception {
     setUpByHand();
     adopt();
-    try (AcknowledgedWriter writer =
-        AcknowledgedWriter.start(cluster.connectionString(), Duration.ofMillis(20))) {
+    try (ChaosWriter writer =
+        ChaosWriter.start(cluster.connectionString(), Duration.ofMillis(20))) {
       showTheCascadeAndMoveItsSlots();
       standInForTheUpstream(writer);
       release();
@@ -103,7 +101,7 @@ class CascadeIT {
     });
   }
 
-  private void standInForTheUpstream(AcknowledgedWriter writer) {
+  private void standInForTheUpstream(ChaosWriter writer) {
     sql(N1, "select pg_create_logical_replication_slot('cdc', 'test_decoding', failover => true)");
 
     cluster.killAgent(N2);

@@ -5,8 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.Phase;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.NodePostgres;
 import dev.primacy.operatorclient.ConnectionString;
 import dev.primacy.os.ProgramRunner;
@@ -31,7 +29,7 @@ class ChangeDataCaptureIT {
   private static final String READY =
       "select count(*) from pg_replication_slots where synced and not temporary and invalidation_reason is null";
 
-  private final LocalCluster cluster = CLUSTER.cluster();
+  private final ChaosCluster cluster = CLUSTER.cluster();
   private final Path subscriber =
       cluster.plan().nodes().getFirst().stateDir().resolveSibling("subscriber");
 
@@ -48,7 +46,7 @@ class ChangeDataCaptureIT {
         onPrimary(
             "alter role app replication; select pg_create_logical_replication_slot('stream', 'test_decoding', failover => true)");
     try (ChangeStream stream = ChangeStream.start(cluster.connectionString(), "stream");
-        AcknowledgedWriter writer = CLUSTER.startWriter()) {
+        ChaosWriter writer = CLUSTER.startWriter()) {
       subscribe();
       awaitCopies();
       primacy("switchover", "--yes");

@@ -2,7 +2,6 @@ package dev.primacy.chaos;
 
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.operatorclient.ConnectionString;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -36,7 +35,7 @@ final class ConnectionFlood implements AutoCloseable {
   }
 
   /** Clients that may take the reserved ones as well. */
-  static ConnectionFlood at(LocalCluster cluster, NodeId node) {
+  static ConnectionFlood at(ChaosCluster cluster, NodeId node) {
     cluster.server(node).sql("create role crowd superuser login password 'crowd'");
     Address address = cluster.plan().node(node).postgres();
     ConnectionFlood flood =

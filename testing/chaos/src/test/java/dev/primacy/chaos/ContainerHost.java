@@ -1,7 +1,6 @@
 package dev.primacy.chaos;
 
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -66,7 +65,7 @@ final class ContainerHost implements AutoCloseable {
   }
 
   /** Kills the node's processes, and starts its agent again in the container. */
-  void take(LocalCluster cluster, NodeId node) throws IOException {
+  void take(ChaosCluster cluster, NodeId node) throws IOException {
     Path agent = Path.of("/proc/" + cluster.agent(node).orElseThrow().pid());
     List<String> inside = new ArrayList<>(List.of("env", "-i"));
     inside.addAll(List.of(Files.readString(agent.resolve("environ")).split("\0")));

@@ -15,7 +15,6 @@ import dev.primacy.client.PrimacyDataSource;
 import dev.primacy.client.UnansweredCommitException;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.NodePostgres;
 import java.io.IOException;
 import java.io.StringReader;
@@ -41,7 +40,7 @@ import picocli.CommandLine;
 class DataSourceIT {
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;
 
-  private final LocalCluster cluster = CLUSTER.cluster();
+  private final ChaosCluster cluster = CLUSTER.cluster();
   private final PrimacyDataSource source = ClientsBench.dataSource(cluster);
 
   @BeforeEach

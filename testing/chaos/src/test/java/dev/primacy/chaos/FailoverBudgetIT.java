@@ -6,8 +6,6 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -22,8 +20,8 @@ class FailoverBudgetIT {
 
   @Test
   void aCrashedPrimaryComesBackInPlaceAndALostHostIsReplacedAfterADelay() throws SQLException {
-    AcknowledgedWriter writer = CLUSTER.startWriter();
-    LocalCluster cluster = CLUSTER.cluster();
+    ChaosWriter writer = CLUSTER.startWriter();
+    ChaosCluster cluster = CLUSTER.cluster();
     NodeId first = cluster.primary();
     var _ = cluster.server(first).kill();
     var _ = cluster.await("a failover", LIMIT, s -> isConfirmed(s, 2));

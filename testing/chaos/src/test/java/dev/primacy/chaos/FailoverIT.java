@@ -11,7 +11,6 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.metrics.Page;
@@ -37,8 +36,8 @@ class FailoverIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
-  private LocalCluster cluster;
-  private AcknowledgedWriter writer;
+  private ChaosCluster cluster;
+  private ChaosWriter writer;
 
   @BeforeEach
   void startWriter() throws SQLException {

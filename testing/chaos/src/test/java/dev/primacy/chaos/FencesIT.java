@@ -7,7 +7,6 @@ import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.HostNetworkNamespaces.Direction;
 import dev.primacy.core.given.StandInWatchdog;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -36,7 +35,7 @@ class FencesIT {
     private Optional<ContainerHost> container = Optional.empty();
 
     @Override
-    public void build(LocalCluster cluster) throws IOException {
+    public void build(ChaosCluster cluster) throws IOException {
       LocalClusterLayout plan = cluster.plan();
       watchdog = Optional.of(new StandInWatchdog(plan.directory().resolve("hardware")));
       container = Optional.of(new ContainerHost(plan.directory()));
@@ -66,7 +65,7 @@ class FencesIT {
     }
   }
 
-  private final LocalCluster cluster = CLUSTER.cluster();
+  private final ChaosCluster cluster = CLUSTER.cluster();
 
   @Test
   void theWatchdogSparesARestartAndAPauseAndFiresBeforeASuccessorIsChosen() {

@@ -6,7 +6,6 @@ import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -20,7 +19,7 @@ class FirewallIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;
 
-  private AcknowledgedWriter writer;
+  private ChaosWriter writer;
 
   @BeforeEach
   void startWriter() throws SQLException {

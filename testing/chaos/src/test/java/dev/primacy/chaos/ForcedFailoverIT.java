@@ -7,8 +7,6 @@ import dev.primacy.api.v1.CompletenessKind;
 import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,15 +29,14 @@ class ForcedFailoverIT {
 
   @Test
   void theOperatorIsToldWhatToTypeAndLaterWhatWasLost() throws SQLException {
-    LocalCluster cluster = CLUSTER.cluster();
+    ChaosCluster cluster = CLUSTER.cluster();
     var _ = CLUSTER.awaitSteady();
     NodeId old = cluster.primary();
     List<NodeId> standbys =
         cluster.plan().nodes().stream().map(n -> n.id()).filter(n -> !n.equals(old)).toList();
     NodeId left = standbys.getFirst();
     NodeId lost = standbys.getLast();
-    try (AcknowledgedWriter writer =
-        AcknowledgedWriter.start(cluster.connectionString(), Duration.ofMillis(2))) {
+    try (ChaosWriter writer = ChaosWriter.start(cluster.connectionString(), Duration.ofMillis(2))) {
       await().atMost(SOON).until(() -> writer.count() > 100);
       cluster.killHost(lost);
       cluster.killHost(old);

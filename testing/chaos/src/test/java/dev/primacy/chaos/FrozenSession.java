@@ -1,6 +1,5 @@
 package dev.primacy.chaos;
 
-import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.FrozenProcesses;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -13,7 +12,7 @@ final class FrozenSession implements AutoCloseable {
   private final Connection connection;
   private final FrozenProcesses backend;
 
-  FrozenSession(AcknowledgedWriter writer) throws SQLException {
+  FrozenSession(ChaosWriter writer) throws SQLException {
     connection = writer.connect();
     try (Statement statement = connection.createStatement();
         ResultSet row = statement.executeQuery("select pg_backend_pid()")) {

@@ -4,7 +4,6 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,7 +12,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /** Sets servers up as PostgreSQL's manual describes it, in the directories of a local cluster. */
-record HandMadeCluster(LocalCluster cluster) {
+record HandMadeCluster(ChaosCluster cluster) {
 
   static final int TIMELINE = 42;
 

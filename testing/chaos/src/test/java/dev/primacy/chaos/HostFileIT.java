@@ -7,9 +7,7 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.FrozenProcesses;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.postgres.process.Libc;
 import java.io.IOException;
@@ -36,8 +34,8 @@ class HostFileIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;
 
-  private LocalCluster cluster;
-  private AcknowledgedWriter writer;
+  private ChaosCluster cluster;
+  private ChaosWriter writer;
 
   @BeforeEach
   void startWriter() throws SQLException {

@@ -10,7 +10,6 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalCluster;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -27,7 +26,7 @@ class HungStorageIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.on(DISKS, 3);
 
-  private AcknowledgedWriter writer;
+  private ChaosWriter writer;
 
   @BeforeEach
   void startWriter() throws SQLException {

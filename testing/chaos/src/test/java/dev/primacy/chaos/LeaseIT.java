@@ -10,8 +10,6 @@ import dev.primacy.chaos.HostNetworkNamespaces.Direction;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.fencing.LeaseFile;
-import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.NodePostgres;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -36,7 +34,7 @@ class LeaseIT {
   /** ADR 0016: its clients are told of commits until the lease is over, and of none after it. */
   @Test
   void cutOffItEndsItselfBeforeAnotherOneIsChosen() {
-    LocalCluster cluster = CLUSTER.cluster();
+    ChaosCluster cluster = CLUSTER.cluster();
     var _ = CLUSTER.awaitSteady();
     NodeId old = cluster.primary();
     try (PinnedWriters pinned = PinnedWriters.at(cluster.server(old))) {
@@ -84,8 +82,8 @@ class LeaseIT {
 
   @Test
   void withoutManagersItOutlastsARestartOfItsAgentButNotADetachedStandby() throws SQLException {
-    LocalCluster cluster = CLUSTER.cluster();
-    AcknowledgedWriter writer = CLUSTER.startWriter();
+    ChaosCluster cluster = CLUSTER.cluster();
+    ChaosWriter writer = CLUSTER.startWriter();
     var _ = CLUSTER.awaitSteady();
     NodeId primary = cluster.primary();
     NodePostgres server = cluster.server(primary);

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.postgres.process.Libc;
@@ -34,7 +32,7 @@ class LogsIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
-  private final LocalCluster cluster = CLUSTER.cluster();
+  private final ChaosCluster cluster = CLUSTER.cluster();
   private final Map<String, Integer> earlierLines = new TreeMap<>();
 
   @AfterEach
@@ -47,7 +45,7 @@ class LogsIT {
 
   @Test
   void everyLogTellsOfAFailoverThatAHangingCommandDoesNotHoldUp() throws IOException, SQLException {
-    AcknowledgedWriter writer = CLUSTER.startWriter();
+    ChaosWriter writer = CLUSTER.startWriter();
     forgetEarlierLines();
     NodeId old = cluster.primary();
     try {

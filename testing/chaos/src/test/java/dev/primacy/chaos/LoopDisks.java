@@ -2,7 +2,6 @@ package dev.primacy.chaos;
 
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import java.io.IOException;
@@ -41,7 +40,7 @@ final class LoopDisks implements RealCluster.StorageSetup {
   private final SortedMap<ManagerId, Path> ofManagers = new TreeMap<>();
 
   @Override
-  public void build(LocalCluster cluster) throws IOException {
+  public void build(ChaosCluster cluster) throws IOException {
     for (PlannedNode node : cluster.plan().nodes()) {
       Path disk = Files.createDirectory(node.directory().resolve("disk"));
       ofData.put(node.id(), mounted(node.directory().resolve("image"), BYTES, disk));

@@ -8,7 +8,6 @@ import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.core.document.ConfigurationEdit;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import java.io.IOException;
@@ -33,8 +32,8 @@ class LostManagersIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
-  private LocalCluster cluster;
-  private AcknowledgedWriter writer;
+  private ChaosCluster cluster;
+  private ChaosWriter writer;
   private List<ManagerId> managers;
   private long epoch;
 

@@ -8,8 +8,6 @@ import dev.primacy.api.v1.Verdict;
 import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.HostNetworkNamespaces.Direction;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.NodePostgres;
 import java.sql.SQLException;
 import java.util.List;
@@ -43,7 +41,7 @@ class LostPrimaryIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;
 
-  private AcknowledgedWriter writer;
+  private ChaosWriter writer;
 
   @BeforeEach
   void startWriter() throws SQLException {
@@ -69,7 +67,7 @@ class LostPrimaryIT {
 
   private void assertThatNothingIsAcknowledgedAfterTheChoice(
       Verdict verdict, Function<NodeId, Repair> fault) {
-    LocalCluster cluster = CLUSTER.cluster();
+    ChaosCluster cluster = CLUSTER.cluster();
     NodeId old = cluster.primary();
     NodePostgres oldServer = cluster.server(old);
     try (ReportedPrimaries reported = ReportedPrimaries.by(cluster);
@@ -108,7 +106,7 @@ class LostPrimaryIT {
   /** The WAL of the standbys then ends somewhere inside a record. */
   @RepeatedTest(2)
   void silentInTheMiddleOfABulkLoadItIsReplaced() {
-    LocalCluster cluster = CLUSTER.cluster();
+    ChaosCluster cluster = CLUSTER.cluster();
     NodeId old = cluster.primary();
     NodePostgres server = cluster.server(old);
     String before = server.sql("select pg_current_wal_lsn()");

@@ -9,8 +9,6 @@ import dev.primacy.client.TopologyClient;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.operatorclient.ManagerClient;
@@ -32,9 +30,9 @@ class MovedManagersIT {
 
   @Test
   void threeGrowToFiveAndTwoNewOnesAloneDoAFailover() throws IOException, SQLException {
-    LocalCluster cluster = CLUSTER.cluster();
+    ChaosCluster cluster = CLUSTER.cluster();
     List<PlannedManager> first = cluster.plan().managers();
-    AcknowledgedWriter writer = CLUSTER.startPatientWriter();
+    ChaosWriter writer = CLUSTER.startPatientWriter();
     long epoch = CLUSTER.epoch();
     try (TopologyClient client =
             TopologyClient.at(first.get(0).api().toString(), first.get(1).api().toString())
@@ -73,9 +71,8 @@ class MovedManagersIT {
    * The primary fails while only managers run that no configuration file of an agent names, and
    * after all agents were started again.
    */
-  private static void failOver(
-      AddedHost m4, AddedHost m5, ManagerId last, AcknowledgedWriter writer) {
-    LocalCluster cluster = CLUSTER.cluster();
+  private static void failOver(AddedHost m4, AddedHost m5, ManagerId last, ChaosWriter writer) {
+    ChaosCluster cluster = CLUSTER.cluster();
     NodeId old = cluster.primary();
     cluster.killManager(last);
     for (PlannedNode node : cluster.plan().nodes()) {
@@ -91,7 +88,7 @@ class MovedManagersIT {
 
   /** The removed manager says so, also if it comes back with its old directory. */
   private static void remove(PlannedManager manager) throws IOException {
-    LocalCluster cluster = CLUSTER.cluster();
+    ChaosCluster cluster = CLUSTER.cluster();
     assertThat(run("managers", "remove", manager.id().name()))
         .contains(manager.id() + " was removed from the group");
     awaitInLog(manager, 0);

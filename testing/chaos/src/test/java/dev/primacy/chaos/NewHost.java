@@ -1,6 +1,5 @@
 package dev.primacy.chaos;
 
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,10 +13,10 @@ import java.util.stream.Stream;
 /** The files of one more host that wants to join a cluster: what its administrator prepared. */
 final class NewHost {
 
-  private final LocalCluster cluster;
+  private final ChaosCluster cluster;
   private final Path directory;
 
-  NewHost(LocalCluster cluster, Path directory) throws IOException {
+  NewHost(ChaosCluster cluster, Path directory) throws IOException {
     this.cluster = cluster;
     this.directory = Files.createDirectories(directory);
     for (String name : List.of("state", "socket")) {

@@ -6,8 +6,6 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import java.io.IOException;
@@ -27,12 +25,12 @@ class OldDiskIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
-  private final LocalCluster cluster = CLUSTER.cluster();
+  private final ChaosCluster cluster = CLUSTER.cluster();
 
   /** Only the managers can know what is missing there, and they have been off, too. */
   @Test
   void theOldPrimaryIsNotPrimaryAgainWithAnOlderCopyOfItsDisk() throws Exception {
-    try (AcknowledgedWriter writer = CLUSTER.startWriter()) {
+    try (ChaosWriter writer = CLUSTER.startWriter()) {
       PlannedNode host = cluster.plan().node(CLUSTER.primary());
       Path copy = host.dataDir().resolveSibling("copy");
 

@@ -3,7 +3,6 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,7 +16,7 @@ import java.util.regex.Pattern;
 record OtherProgram(Process process, Path log) implements AutoCloseable {
 
   /** Starts it as the cluster's user, in the cluster's directory. */
-  static OtherProgram start(LocalCluster cluster, String name, String... arguments)
+  static OtherProgram start(ChaosCluster cluster, String name, String... arguments)
       throws IOException {
     Optional<Path> program = ProgramRunner.find(name);
     assertThat(program).as("%s: .ci/tools names its package", name).isPresent();

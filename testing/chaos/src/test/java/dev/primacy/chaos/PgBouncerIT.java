@@ -10,7 +10,6 @@ import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.core.TestPorts;
 import dev.primacy.localcluster.FrozenProcesses;
-import dev.primacy.localcluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +40,7 @@ class PgBouncerIT {
 
   private static final Pattern PAUSE = Pattern.compile("clients continue after (\\d+) ms");
 
-  private final LocalCluster cluster = CLUSTER.cluster();
+  private final ChaosCluster cluster = CLUSTER.cluster();
   private final Path directory = cluster.plan().directory();
   private final Deque<AutoCloseable> started = new ArrayDeque<>();
   private int port;

@@ -7,9 +7,7 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Durability;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.FrozenProcesses;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.NodePostgres;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -24,8 +22,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class PolicyChangeIT {
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
-  private final LocalCluster cluster = CLUSTER.cluster();
-  private AcknowledgedWriter writer;
+  private final ChaosCluster cluster = CLUSTER.cluster();
+  private ChaosWriter writer;
 
   @BeforeEach
   void startWriter() throws SQLException {

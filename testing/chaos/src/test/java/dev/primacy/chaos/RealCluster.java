@@ -7,7 +7,6 @@ import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.localcluster.PostgresPrograms;
@@ -66,13 +65,13 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
     StorageSetup NONE =
         new StorageSetup() {
           @Override
-          public void build(LocalCluster cluster) {}
+          public void build(ChaosCluster cluster) {}
 
           @Override
           public void remove() {}
         };
 
-    void build(LocalCluster cluster) throws IOException;
+    void build(ChaosCluster cluster) throws IOException;
 
     void remove();
   }
@@ -271,20 +270,20 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
     return testbed.orElseThrow();
   }
 
-  LocalCluster cluster() {
+  ChaosCluster cluster() {
     return testbed().cluster();
   }
 
   /** Waits until all is well, and begins to write. */
-  AcknowledgedWriter startWriter() throws SQLException {
+  ChaosWriter startWriter() throws SQLException {
     awaitHealthy();
-    return writes(AcknowledgedWriter.start(cluster().connectionString(), WRITE_PAUSE));
+    return writes(ChaosWriter.start(cluster().connectionString(), WRITE_PAUSE));
   }
 
   /** The same, for where no call may fail. */
-  AcknowledgedWriter startPatientWriter() throws SQLException {
+  ChaosWriter startPatientWriter() throws SQLException {
     awaitHealthy();
-    return writes(AcknowledgedWriter.start(cluster().connectionString(), WRITE_PAUSE, TIMEOUT));
+    return writes(ChaosWriter.start(cluster().connectionString(), WRITE_PAUSE, TIMEOUT));
   }
 
   private void awaitHealthy() {
@@ -292,13 +291,13 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
     var _ = awaitSteady();
   }
 
-  private static AcknowledgedWriter writes(AcknowledgedWriter writer) {
+  private static ChaosWriter writes(ChaosWriter writer) {
     assertThat(writer.awaitMore(FEW_ROWS + 1, SOON)).as("rows before the fault").isTrue();
     return writer;
   }
 
   /** Waits until all is well, and looks for every row that was acknowledged. */
-  void requireAllRows(AcknowledgedWriter writer) throws SQLException {
+  void requireAllRows(ChaosWriter writer) throws SQLException {
     try (writer) {
       var _ = awaitSteady();
       AcknowledgedWriter.Comparison comparison = writer.compare();

@@ -3,8 +3,6 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,8 +19,8 @@ class ReinitIT {
 
   @Test
   void aSynchronousStandbyIsClonedAndNoCommitWaits() throws SQLException, IOException {
-    LocalCluster cluster = CLUSTER.cluster();
-    AcknowledgedWriter writer = CLUSTER.startPatientWriter();
+    ChaosCluster cluster = CLUSTER.cluster();
+    ChaosWriter writer = CLUSTER.startPatientWriter();
     NodeId standby = CLUSTER.testbed().standby(_ -> true);
     Path data =
         cluster.plan().nodes().stream()

@@ -5,8 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.RebuildReason;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.NodePostgres;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,8 +29,8 @@ class RemovedWalIT {
 
   @Test
   void aStandbyIsCloned() throws SQLException {
-    LocalCluster cluster = CLUSTER.cluster();
-    AcknowledgedWriter writer = CLUSTER.startPatientWriter();
+    ChaosCluster cluster = CLUSTER.cluster();
+    ChaosWriter writer = CLUSTER.startPatientWriter();
     cluster.killHost(standbys().getFirst());
     removeWal();
     cluster.startAgent(standbys().getFirst());
@@ -43,8 +41,8 @@ class RemovedWalIT {
   /** No commit is possible before one of them has been cloned. */
   @Test
   void soAreAllStandbysTogether() throws SQLException {
-    LocalCluster cluster = CLUSTER.cluster();
-    AcknowledgedWriter writer = CLUSTER.startWriter();
+    ChaosCluster cluster = CLUSTER.cluster();
+    ChaosWriter writer = CLUSTER.startWriter();
     List<NodeId> standbys = standbys();
     standbys.forEach(cluster::killHost);
     removeWal();
@@ -56,8 +54,8 @@ class RemovedWalIT {
   /** The standby's slot keeps more WAL than usual. */
   @Test
   void aStandbyThatIsSoonBackIsNotCloned() throws SQLException, IOException {
-    LocalCluster cluster = CLUSTER.cluster();
-    AcknowledgedWriter writer = CLUSTER.startPatientWriter();
+    ChaosCluster cluster = CLUSTER.cluster();
+    ChaosWriter writer = CLUSTER.startPatientWriter();
     NodeId standby = standbys().getFirst();
     Path mark = cluster.plan().node(standby).dataDir().resolve("base/mark");
     Files.createFile(mark);

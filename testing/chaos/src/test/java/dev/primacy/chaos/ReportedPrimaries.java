@@ -5,7 +5,6 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.client.Topology;
 import dev.primacy.client.TopologyClient;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ManagerClient;
@@ -27,7 +26,7 @@ final class ReportedPrimaries implements AutoCloseable {
   private static final Duration ANSWER = Duration.ofMillis(500);
   private static final Duration PAUSE = Duration.ofMillis(20);
 
-  private final LocalCluster cluster;
+  private final ChaosCluster cluster;
   private final List<TopologyClient> subscribers = new ArrayList<>();
   private final List<Thread> pollers = new ArrayList<>();
   private volatile boolean isAsking = true;
@@ -37,11 +36,11 @@ final class ReportedPrimaries implements AutoCloseable {
   private int answers;
   private int messages;
 
-  private ReportedPrimaries(LocalCluster cluster) {
+  private ReportedPrimaries(ChaosCluster cluster) {
     this.cluster = cluster;
   }
 
-  static ReportedPrimaries by(LocalCluster cluster) {
+  static ReportedPrimaries by(ChaosCluster cluster) {
     ReportedPrimaries reported = new ReportedPrimaries(cluster);
     cluster.plan().managers().forEach(reported::follow);
     reported.pollers.forEach(Thread::start);

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.primacy.cli.Main;
 import dev.primacy.cli.command.CommandContext;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.StartupCacheTraining;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -32,18 +31,18 @@ record Run(int exit, List<String> out, List<String> err) {
   private static final String JVM_OPTIONS = System.getenv().getOrDefault("PRIMACY_JAVA_OPTS", "");
 
   /** Runs an operator's command in this JVM, because starting another one takes a second or two. */
-  static Run of(LocalCluster cluster, String... arguments) {
+  static Run of(ChaosCluster cluster, String... arguments) {
     return inBackground(cluster, arguments).join();
   }
 
   /** The same, while the test goes on. */
-  static CompletableFuture<Run> inBackground(LocalCluster cluster, String... arguments) {
+  static CompletableFuture<Run> inBackground(ChaosCluster cluster, String... arguments) {
     return inBackground(cluster, Map.of(), arguments);
   }
 
   /** The same, with further environment variables. */
   static CompletableFuture<Run> inBackground(
-      LocalCluster cluster, Map<String, String> variables, String... arguments) {
+      ChaosCluster cluster, Map<String, String> variables, String... arguments) {
     Map<String, String> environment = environment(cluster);
     environment.putAll(variables);
     return CompletableFuture.supplyAsync(
@@ -68,19 +67,19 @@ record Run(int exit, List<String> out, List<String> err) {
   }
 
   /** Runs the cluster's own copy of the program to its end. */
-  static Run ofProcess(LocalCluster cluster, String... arguments) {
+  static Run ofProcess(ChaosCluster cluster, String... arguments) {
     try (Started started = start(cluster, arguments)) {
       return started.end();
     }
   }
 
   /** Starts the cluster's own copy of the program, as the user that the cluster runs as. */
-  static Started start(LocalCluster cluster, String... arguments) {
+  static Started start(ChaosCluster cluster, String... arguments) {
     return start(cluster, cluster.plan().user().prefix(), arguments);
   }
 
   /** The same, through a command that chooses the user and the host. */
-  static Started start(LocalCluster cluster, List<String> prefix, String... arguments) {
+  static Started start(ChaosCluster cluster, List<String> prefix, String... arguments) {
     Path directory = cluster.plan().directory();
     List<String> command = new ArrayList<>(prefix);
     command.add(directory.resolve("program").resolve("primacy").toString());
@@ -95,7 +94,7 @@ record Run(int exit, List<String> out, List<String> err) {
     return start(command, environment);
   }
 
-  private static Map<String, String> environment(LocalCluster cluster) {
+  private static Map<String, String> environment(ChaosCluster cluster) {
     String managers =
         cluster.plan().managers().stream()
             .map(manager -> manager.api().toString())

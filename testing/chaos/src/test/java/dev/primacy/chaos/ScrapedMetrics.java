@@ -1,7 +1,6 @@
 package dev.primacy.chaos;
 
 import dev.primacy.core.id.Address;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.metrics.Page;
@@ -19,7 +18,7 @@ record ScrapedMetrics(List<Page> managers, List<Page> agents) {
 
   private static final Duration LIMIT = Duration.ofSeconds(10);
 
-  static ScrapedMetrics of(LocalCluster cluster) {
+  static ScrapedMetrics of(ChaosCluster cluster) {
     try (HttpClient client = HttpClient.newHttpClient()) {
       return new ScrapedMetrics(
           cluster.plan().managers().stream()

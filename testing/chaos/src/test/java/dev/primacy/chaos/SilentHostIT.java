@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
 import java.sql.DriverManager;
@@ -51,7 +50,7 @@ class SilentHostIT {
   void neitherJdbcNorTheWritersComparisonWaitsForAFrozenOldPrimary() throws SQLException {
     ConnectionString dsn = primaryFirst();
     NodeId old = CLUSTER.primary();
-    try (AcknowledgedWriter writer = AcknowledgedWriter.start(dsn, Duration.ofMillis(20))) {
+    try (ChaosWriter writer = ChaosWriter.start(dsn, Duration.ofMillis(20))) {
       assertThat(writer.awaitMore(1, RealCluster.SOON)).isTrue();
       Repair repair = CLUSTER.testbed().freeze(old);
       try {

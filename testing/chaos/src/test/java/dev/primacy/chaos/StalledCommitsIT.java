@@ -7,9 +7,7 @@ import dev.primacy.api.v1.Absence;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.MissingSyncStandby;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.FrozenProcesses;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.metrics.Page;
 import java.sql.SQLException;
 import java.util.List;
@@ -25,10 +23,10 @@ class StalledCommitsIT {
 
   @Test
   void aPrimaryWhoseStandbysAreFrozenIsNotCalledHealthy() throws SQLException {
-    LocalCluster cluster = CLUSTER.cluster();
+    ChaosCluster cluster = CLUSTER.cluster();
     NodeId primary = cluster.primary();
     long epoch = CLUSTER.epoch();
-    AcknowledgedWriter writer = CLUSTER.startPatientWriter();
+    ChaosWriter writer = CLUSTER.startPatientWriter();
     List<NodeId> standbys =
         cluster.plan().nodes().stream()
             .map(node -> node.id())

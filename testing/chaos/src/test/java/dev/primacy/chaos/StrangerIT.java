@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.FrozenProcesses;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.localcluster.NodePostgres;
 import java.io.IOException;
@@ -33,8 +31,8 @@ class StrangerIT {
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
   @TempDir Path received;
-  private LocalCluster cluster;
-  private AcknowledgedWriter writer;
+  private ChaosCluster cluster;
+  private ChaosWriter writer;
 
   @BeforeEach
   void startWriter() throws SQLException {

@@ -9,9 +9,7 @@ import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.FrozenProcesses;
-import dev.primacy.localcluster.LocalCluster;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -35,8 +33,8 @@ class SwitchoverIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
-  private LocalCluster cluster;
-  private AcknowledgedWriter writer;
+  private ChaosCluster cluster;
+  private ChaosWriter writer;
   private NodeId old;
   private NodeId next;
 

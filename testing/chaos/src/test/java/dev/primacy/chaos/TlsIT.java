@@ -12,8 +12,6 @@ import dev.primacy.client.PrimacyDataSource;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.metrics.Page;
@@ -71,8 +69,8 @@ class TlsIT {
   @Test
   @Order(Integer.MAX_VALUE)
   void itFailsOverAlsoWithExpiredCertificatesOfAnotherCa() throws Exception {
-    LocalCluster cluster = CLUSTER.cluster();
-    AcknowledgedWriter writer = CLUSTER.startWriter();
+    ChaosCluster cluster = CLUSTER.cluster();
+    ChaosWriter writer = CLUSTER.startWriter();
     replaceCa(cluster.plan().tls());
     await()
         .atMost(RealCluster.SOON)
@@ -101,10 +99,10 @@ class TlsIT {
 
   @Test
   void postgresGetsTlsHostByHostWithAFailoverAtEachStep() throws Exception {
-    LocalCluster cluster = CLUSTER.cluster();
+    ChaosCluster cluster = CLUSTER.cluster();
     List<PlannedNode> nodes = cluster.plan().nodes();
     awaitVerifiedStreams(); // a new cluster
-    AcknowledgedWriter writer = CLUSTER.startWriter();
+    ChaosWriter writer = CLUSTER.startWriter();
     for (PlannedNode node : nodes) {
       setMode(node, "off");
     }
@@ -125,7 +123,7 @@ class TlsIT {
 
   @Test
   void aNewPrimaryThatNoStandbyCanVerifyIsReplaced() throws Exception {
-    LocalCluster cluster = CLUSTER.cluster();
+    ChaosCluster cluster = CLUSTER.cluster();
     awaitVerifiedStreams();
     PlannedNode wrong = cluster.plan().node(CLUSTER.testbed().standby(_ -> true));
     String before = Files.readString(wrong.config());
@@ -153,7 +151,7 @@ class TlsIT {
 
   @Test
   void theConnectionStringsVerifyTheirServer() throws Exception {
-    LocalCluster cluster = CLUSTER.cluster();
+    ChaosCluster cluster = CLUSTER.cluster();
     var _ = CLUSTER.awaitSteady();
     String roots = cluster.plan().tls().resolve(TlsFiles.ROOTS).toString();
     String url =
@@ -206,7 +204,7 @@ class TlsIT {
 
   @Test
   void theHistoryShowsWhoSentWhichRequestAndWhatBecameOfIt() {
-    LocalCluster cluster = CLUSTER.cluster();
+    ChaosCluster cluster = CLUSTER.cluster();
     var _ = CLUSTER.awaitSteady();
     assertThat(Run.of(cluster, "remove-node", cluster.primary().name()).exit()).isEqualTo(1);
     await()
@@ -220,7 +218,7 @@ class TlsIT {
 
   @Test
   void anOwnerSeesOneClusterUntilItsCertificateIsRevoked(@TempDir Path own) throws Exception {
-    LocalCluster cluster = CLUSTER.cluster();
+    ChaosCluster cluster = CLUSTER.cluster();
     var _ = CLUSTER.awaitSteady();
     TlsFiles owner = issue(own, "operator", "ada", "--clusters=wages");
     SSLContext tls = owner.context(EnumSet.of(CertificateRole.MANAGER, CertificateRole.AGENT));
@@ -286,7 +284,7 @@ class TlsIT {
   @Test
   void aRevocationLocksOutAStandbyOrAFormerManagerButNobodyWhoIsNeeded(@TempDir Path own)
       throws Exception {
-    LocalCluster cluster = CLUSTER.cluster();
+    ChaosCluster cluster = CLUSTER.cluster();
     var _ = CLUSTER.awaitSteady();
     Path files = cluster.plan().tls();
     for (String needed :
@@ -366,7 +364,7 @@ class TlsIT {
 
   @Test
   void theDataSourceFindsThePrimaryWithTheCertificateOfAClient(@TempDir Path own) throws Exception {
-    LocalCluster cluster = CLUSTER.cluster();
+    ChaosCluster cluster = CLUSTER.cluster();
     Path files = cluster.plan().tls();
     Path issued =
         PrivateCa.open(files)
@@ -421,8 +419,8 @@ class TlsIT {
   /** Their limits are per address, so the cluster does not notice these strangers. */
   @Test
   void attackersOnEveryPortPreventNoFailover() throws Exception {
-    LocalCluster cluster = CLUSTER.cluster();
-    AcknowledgedWriter writer = CLUSTER.startWriter();
+    ChaosCluster cluster = CLUSTER.cluster();
+    ChaosWriter writer = CLUSTER.startWriter();
     List<Long> managers = cluster.managerPids();
     List<Long> agents = cluster.agentPids();
     long logged = logged(cluster);
@@ -440,7 +438,7 @@ class TlsIT {
     assertThat(logged(cluster) - logged).isLessThan(MUCH_LOG);
   }
 
-  private static long logged(LocalCluster cluster) throws IOException {
+  private static long logged(ChaosCluster cluster) throws IOException {
     long length = 0;
     for (var manager : cluster.plan().managers()) {
       length += Files.size(manager.logFile());
@@ -451,7 +449,7 @@ class TlsIT {
   /** The cluster gets a new password, refuses a wrong one, clones a standby and fails over. */
   @Test
   void secretsAppearNowhere() throws Exception {
-    LocalCluster cluster = CLUSTER.cluster();
+    ChaosCluster cluster = CLUSTER.cluster();
     Path password = cluster.plan().directory().resolve("secrets").resolve("replication");
     String key = Files.readAllLines(cluster.plan().tls().resolve("manager-m1.pem")).get(1);
     try (SecretSearch search = SecretSearch.of(Set.of("planted-", key))) {
@@ -485,7 +483,7 @@ class TlsIT {
     }
   }
 
-  private static void refuseLogin(LocalCluster cluster, String password) {
+  private static void refuseLogin(ChaosCluster cluster, String password) {
     String url =
         "jdbc:postgresql://%s/app".formatted(cluster.plan().node(cluster.primary()).postgres());
     assertThatThrownBy(() -> DriverManager.getConnection(url, "app", password).close())
@@ -496,7 +494,7 @@ class TlsIT {
     return Stream.concat(some.stream(), others.stream()).toList();
   }
 
-  private static void failOver(LocalCluster cluster) {
+  private static void failOver(ChaosCluster cluster) {
     var _ = CLUSTER.awaitSteady();
     NodeId old = cluster.primary();
     var _ = cluster.server(old).kill();

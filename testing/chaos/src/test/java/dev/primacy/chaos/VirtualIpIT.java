@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.chaos.bench.OneClusterBench;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.os.ProgramRunner;
 import java.sql.Connection;
@@ -30,7 +29,7 @@ class VirtualIpIT {
   // As in the unit for systemd.
   private static final String RIGHTS = "+net_admin,+net_raw";
 
-  private final LocalCluster cluster = CLUSTER.cluster();
+  private final ChaosCluster cluster = CLUSTER.cluster();
   private final List<Run.Started> processes = new ArrayList<>();
 
   @AfterEach

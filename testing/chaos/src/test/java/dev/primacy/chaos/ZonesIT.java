@@ -7,8 +7,6 @@ import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,7 +38,7 @@ class ZonesIT {
       RealCluster.onHosts(
           new RealCluster.StorageSetup() {
             @Override
-            public void build(LocalCluster cluster) throws IOException {
+            public void build(ChaosCluster cluster) throws IOException {
               for (int host = 0; host < ZONES.size(); host++) {
                 add(cluster.plan().nodes().get(host).config(), "agent", "tags: {zone: %s}", host);
               }
@@ -54,7 +52,7 @@ class ZonesIT {
           },
           ZONES.size());
 
-  private final LocalCluster cluster = CLUSTER.cluster();
+  private final ChaosCluster cluster = CLUSTER.cluster();
 
   private static void add(Path file, String section, String line, int host) throws IOException {
     String head = section + ":\n";
@@ -78,7 +76,7 @@ class ZonesIT {
         "ok       demo: if zone b is lost, writes continue;");
     assertThat(Run.of(cluster, "status").out())
         .contains("  commits wait for 1 of (n2 n3) in another zone");
-    AcknowledgedWriter writer = startWriter();
+    ChaosWriter writer = startWriter();
     loseZoneA(writer).apply();
     CLUSTER.requireAllRows(writer);
   }
@@ -92,7 +90,7 @@ class ZonesIT {
       movePrimaryToZoneA();
       // The client is half as far from each zone. The standby beside the primary would be faster.
       assertThat(quickestCommit()).isGreaterThanOrEqualTo(ROUND_TRIP.plus(ROUND_TRIP.dividedBy(2)));
-      try (AcknowledgedWriter writer = startWriter()) {
+      try (ChaosWriter writer = startWriter()) {
         var _ = loseZoneA(writer); // no test follows, so the zone stays lost
       }
     }
@@ -115,22 +113,22 @@ class ZonesIT {
   }
 
   /** Zone a comes last, because a silent host uses up the driver's time for all further ones. */
-  private AcknowledgedWriter startWriter() throws SQLException {
+  private ChaosWriter startWriter() throws SQLException {
     ConnectionString all = cluster.connectionString();
     List<Address> addresses =
         cluster.plan().nodes().stream()
             .sorted(Comparator.comparing(node -> ZONE_A.contains(node.id())))
             .map(node -> node.postgres())
             .toList();
-    AcknowledgedWriter writer =
-        AcknowledgedWriter.start(
+    ChaosWriter writer =
+        ChaosWriter.start(
             new ConnectionString(addresses, all.user(), all.database(), all.password()),
             Duration.ofMillis(2));
     assertThat(writer.awaitMore(SOME_ROWS, RealCluster.SOON)).isTrue();
     return writer;
   }
 
-  private Repair loseZoneA(AcknowledgedWriter writer) throws SQLException {
+  private Repair loseZoneA(ChaosWriter writer) throws SQLException {
     assertThat(cluster.primary()).isIn(ZONE_A);
     Repair repair = CLUSTER.testbed().cutPower(ZONE_A);
     var _ =

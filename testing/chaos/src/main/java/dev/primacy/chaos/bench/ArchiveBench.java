@@ -1,5 +1,7 @@
 package dev.primacy.chaos.bench;
 
+import dev.primacy.chaos.ChaosCluster;
+import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.FaultScenario;
@@ -8,7 +10,6 @@ import dev.primacy.chaos.bench.UnreliableArchive.Condition;
 import dev.primacy.chaos.bench.UnreliableArchive.Tool;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.localcluster.NodePostgres;
@@ -103,9 +104,9 @@ final class ArchiveBench extends OneClusterBench {
 
   @Override
   boolean measure(ClusterUnderTest testbed) throws IOException, SQLException {
-    LocalCluster cluster = testbed.cluster();
+    ChaosCluster cluster = testbed.cluster();
     UnreliableArchive archive = new UnreliableArchive(cluster.plan(), tool);
-    AcknowledgedWriter writer = AcknowledgedWriter.start(cluster.connectionString(), WRITE_PAUSE);
+    ChaosWriter writer = ChaosWriter.start(cluster.connectionString(), WRITE_PAUSE);
     try (writer) {
       archive.backUp(cluster.plan().node(cluster.primary()));
       out.printf("took the first backup; --tool %s --seed %d%n", words(tool), seed);
@@ -147,9 +148,8 @@ final class ArchiveBench extends OneClusterBench {
     return choices[random.nextInt(choices.length)];
   }
 
-  private void take(
-      Step step, ClusterUnderTest testbed, AcknowledgedWriter writer, NodeId previous) {
-    LocalCluster cluster = testbed.cluster();
+  private void take(Step step, ClusterUnderTest testbed, ChaosWriter writer, NodeId previous) {
+    ChaosCluster cluster = testbed.cluster();
     NodeId old = cluster.primary();
     writeAndRemoveWal(cluster, writer);
     long epoch = awaitHealthy(cluster);
@@ -188,7 +188,7 @@ final class ArchiveBench extends OneClusterBench {
         gap.toMillis());
   }
 
-  private static void writeAndRemoveWal(LocalCluster cluster, AcknowledgedWriter writer) {
+  private static void writeAndRemoveWal(ChaosCluster cluster, ChaosWriter writer) {
     NodePostgres primary = cluster.server(cluster.primary());
     primary.sql(
         "create table ballast as select generate_series(1, 50000); drop table ballast; checkpoint");
@@ -196,7 +196,7 @@ final class ArchiveBench extends OneClusterBench {
     cluster.plan().nodes().forEach(node -> cluster.server(node.id()).sql("checkpoint"));
   }
 
-  private static void awaitRows(AcknowledgedWriter writer) {
+  private static void awaitRows(ChaosWriter writer) {
     if (!writer.awaitMore(ROWS_BETWEEN, TIMEOUT)) {
       throw noWrites();
     }
@@ -208,7 +208,7 @@ final class ArchiveBench extends OneClusterBench {
   }
 
   /** Deletes all that the host had written, except its logs, and starts its agent again. */
-  private void replace(LocalCluster cluster, PlannedNode node) {
+  private void replace(ChaosCluster cluster, PlannedNode node) {
     if (!run(cluster, "remove-node", node.id().name())) {
       throw new CommandFailure(Exit.FAILED, node.id() + " could not be removed");
     }

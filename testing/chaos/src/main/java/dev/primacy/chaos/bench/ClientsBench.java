@@ -1,11 +1,11 @@
 package dev.primacy.chaos.bench;
 
+import dev.primacy.chaos.ChaosCluster;
 import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.chaos.PooledWriter;
 import dev.primacy.client.PrimacyDataSource;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.os.WallClock;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,7 +44,7 @@ public final class ClientsBench extends OneClusterBench {
     return true;
   }
 
-  public static PrimacyDataSource dataSource(LocalCluster cluster) {
+  public static PrimacyDataSource dataSource(ChaosCluster cluster) {
     PrimacyDataSource source = new PrimacyDataSource();
     source.setManagers(
         cluster.plan().managerAddresses().stream()
@@ -59,7 +59,7 @@ public final class ClientsBench extends OneClusterBench {
 
   @Override
   public boolean measure(ClusterUnderTest testbed) {
-    LocalCluster cluster = testbed.cluster();
+    ChaosCluster cluster = testbed.cluster();
     PGSimpleDataSource hostList = new PGSimpleDataSource();
     hostList.setUrl(cluster.connectionString().jdbc() + "&socketTimeout=" + socketTimeout);
     List<Gaps> all = new ArrayList<>();
@@ -77,7 +77,7 @@ public final class ClientsBench extends OneClusterBench {
   }
 
   private static Gaps failOver(ClusterUnderTest testbed, PooledWriter ours, PooledWriter theirs) {
-    LocalCluster cluster = testbed.cluster();
+    ChaosCluster cluster = testbed.cluster();
     long _ = awaitHealthy(cluster);
     NodeId old = cluster.primary();
     Predicate<String> isOld = cluster.plan().node(old).postgres().host()::equals;

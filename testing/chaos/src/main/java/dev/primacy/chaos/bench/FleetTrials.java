@@ -6,6 +6,8 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.ConfigurationSetting;
 import dev.primacy.api.v1.CreateClusterRequest;
 import dev.primacy.api.v1.StatusRequest;
+import dev.primacy.chaos.ChaosCluster;
+import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.chaos.ManagerMetricPages;
 import dev.primacy.chaos.MemoryUsage;
 import dev.primacy.chaos.bench.FleetFigures.Load;
@@ -18,7 +20,6 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.ClusterReadinessCheck;
 import dev.primacy.localcluster.FrozenProcesses;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -49,22 +50,22 @@ final class FleetTrials implements AutoCloseable {
   private static final String ALL = "";
   private static final ClusterReadinessCheck READINESS = new ClusterReadinessCheck(3, false);
 
-  private final LocalCluster real;
+  private final ChaosCluster real;
   private final String realName;
   private final PrintStream out;
   private final ManagerClient managers;
-  private final AcknowledgedWriter writer;
+  private final ChaosWriter writer;
   private final Fleet fleet;
   private MemoryUsage memory = MemoryUsage.NONE;
   private ClusterStatus realStatus = ClusterStatus.getDefaultInstance();
   private int realFaults;
   private Duration lost = Duration.ZERO;
 
-  FleetTrials(LocalCluster real, PrintStream out) throws SQLException {
+  FleetTrials(ChaosCluster real, PrintStream out) throws SQLException {
     this.real = real;
     this.out = out;
     realName = real.plan().cluster().name();
-    writer = AcknowledgedWriter.start(real.connectionString(), POLL);
+    writer = ChaosWriter.start(real.connectionString(), POLL);
     managers = new ManagerClient(real.plan().managerAddresses(), ANSWER, real.plan().certificate());
     fleet = new Fleet(real.plan());
   }

@@ -2,9 +2,9 @@ package dev.primacy.chaos.bench;
 
 import static java.util.stream.Collectors.joining;
 
+import dev.primacy.chaos.ChaosCluster;
 import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.core.id.Address;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.localcluster.PostgresPrograms;
@@ -105,7 +105,7 @@ public abstract class OneClusterBench implements Callable<Integer> {
   }
 
   /** Waits until all managers and nodes are well, and returns the epoch. */
-  public static long awaitHealthy(LocalCluster cluster) {
+  public static long awaitHealthy(ChaosCluster cluster) {
     cluster.awaitManagers(TIMEOUT);
     return cluster.awaitSteady(TIMEOUT, _ -> {}).getEpoch();
   }
@@ -116,7 +116,7 @@ public abstract class OneClusterBench implements Callable<Integer> {
   }
 
   /** Runs one command as an operator does, once. Returns whether it succeeded. */
-  final boolean run(LocalCluster cluster, String... words) {
+  final boolean run(ChaosCluster cluster, String... words) {
     List<String> command = new ArrayList<>(List.of(System.getProperty("primacy.launcher")));
     command.addAll(List.of(words));
     command.add("--managers");

@@ -1,7 +1,7 @@
 package dev.primacy.chaos.bench;
 
+import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.chaos.SetupCommand;
-import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ConnectionString;
@@ -38,7 +38,7 @@ final class PlainPostgresFailover implements AutoCloseable {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
   private final List<BareServer> servers;
-  private final AcknowledgedWriter writer;
+  private final ChaosWriter writer;
   private BareServer primary;
 
   private PlainPostgresFailover(List<BareServer> servers, String password) throws SQLException {
@@ -47,7 +47,7 @@ final class PlainPostgresFailover implements AutoCloseable {
     primary.found();
     repair();
     this.writer =
-        AcknowledgedWriter.start(
+        ChaosWriter.start(
             new ConnectionString(
                 servers.stream().map(BareServer::address).toList(),
                 BareServer.SUPERUSER,

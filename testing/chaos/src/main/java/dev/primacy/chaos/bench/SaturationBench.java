@@ -1,10 +1,11 @@
 package dev.primacy.chaos.bench;
 
 import dev.primacy.chaos.BusyCores;
+import dev.primacy.chaos.ChaosCluster;
+import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.chaos.VerdictPoller;
 import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import java.lang.management.ManagementFactory;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -44,12 +45,11 @@ public final class SaturationBench extends OneClusterBench {
   }
 
   public boolean measure(ClusterUnderTest testbed, Duration length) throws SQLException {
-    LocalCluster cluster = testbed.cluster();
+    ChaosCluster cluster = testbed.cluster();
 
     long epoch = awaitHealthy(cluster);
     double load = 0;
-    try (AcknowledgedWriter writer =
-            AcknowledgedWriter.start(cluster.connectionString(), WRITE_PAUSE);
+    try (ChaosWriter writer = ChaosWriter.start(cluster.connectionString(), WRITE_PAUSE);
         VerdictPoller seen = VerdictPoller.of(cluster)) {
       try (BusyCores cores = BusyCores.start()) {
         out.printf("%d busy loops for %d s%n", cores.count(), length.toSeconds());

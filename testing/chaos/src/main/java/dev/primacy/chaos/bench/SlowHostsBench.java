@@ -1,9 +1,10 @@
 package dev.primacy.chaos.bench;
 
+import dev.primacy.chaos.ChaosCluster;
+import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.chaos.CpuQuota;
 import dev.primacy.localcluster.AcknowledgedWriter;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -53,14 +54,13 @@ final class SlowHostsBench extends OneClusterBench {
 
   @Override
   boolean measure(ClusterUnderTest testbed) throws IOException, SQLException {
-    LocalCluster cluster = testbed.cluster();
+    ChaosCluster cluster = testbed.cluster();
     long epoch = awaitHealthy(cluster);
     List<Object> directories = dataDirectories(cluster);
     List<PlannedNode> nodes = cluster.plan().nodes();
     int first = cluster.host(cluster.primary());
     int failed = 0;
-    try (AcknowledgedWriter writer =
-        AcknowledgedWriter.start(cluster.connectionString(), WRITE_PAUSE, TIMEOUT)) {
+    try (ChaosWriter writer = ChaosWriter.start(cluster.connectionString(), WRITE_PAUSE, TIMEOUT)) {
       limitHosts(cluster);
       for (int i = 1; i <= switchovers; i++) {
         String target = nodes.get((first + i) % nodes.size()).id().name();
@@ -94,7 +94,7 @@ final class SlowHostsBench extends OneClusterBench {
     }
   }
 
-  private void limitHosts(LocalCluster cluster) {
+  private void limitHosts(ChaosCluster cluster) {
     for (PlannedNode node : cluster.plan().nodes()) {
       CpuQuota quota = CpuQuota.create(node.id().name(), percent);
       quotas.add(quota);
@@ -107,7 +107,7 @@ final class SlowHostsBench extends OneClusterBench {
   }
 
   /** Identifies each node's directory of databases. A clone makes a new one; a rewind does not. */
-  private static List<Object> dataDirectories(LocalCluster cluster) throws IOException {
+  private static List<Object> dataDirectories(ChaosCluster cluster) throws IOException {
     List<Object> identities = new ArrayList<>();
     for (PlannedNode node : cluster.plan().nodes()) {
       identities.add(Files.readAttributes(node.dataDir().resolve("base"), "fileKey,creationTime"));

@@ -1,13 +1,13 @@
 package dev.primacy.chaos.bench;
 
 import dev.primacy.api.v1.OperationRecord;
+import dev.primacy.chaos.ChaosCluster;
 import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.chaos.ManagerMetricPages;
 import dev.primacy.chaos.MemoryUsage;
 import dev.primacy.chaos.VerdictPoller;
 import dev.primacy.chaos.bench.Subscribers.Informed;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.WallClock;
@@ -69,7 +69,7 @@ public final class TopologyBench extends OneClusterBench {
 
   @Override
   public boolean measure(ClusterUnderTest testbed) throws IOException {
-    LocalCluster cluster = testbed.cluster();
+    ChaosCluster cluster = testbed.cluster();
     long epoch = awaitHealthy(cluster);
     long memory = MemoryUsage.of(cluster).managers();
     try (Subscribers all =
@@ -92,7 +92,7 @@ public final class TopologyBench extends OneClusterBench {
     }
   }
 
-  private void connect(LocalCluster cluster, Subscribers all, long epoch) throws IOException {
+  private void connect(ChaosCluster cluster, Subscribers all, long epoch) throws IOException {
     try (VerdictPoller seen = VerdictPoller.of(cluster)) {
       int count = subscribers + subscribers / 10;
       for (int i = 1; i <= count; i++) {
@@ -109,7 +109,7 @@ public final class TopologyBench extends OneClusterBench {
 
   /** Runs all trials. Returns how often a subscriber lost its call meanwhile. */
   private long switchOver(ClusterUnderTest testbed, Subscribers all) throws IOException {
-    LocalCluster cluster = testbed.cluster();
+    ChaosCluster cluster = testbed.cluster();
     List<Long> delays = new ArrayList<>();
     long dropped = 0;
     long epoch = awaitHealthy(cluster);
@@ -131,7 +131,7 @@ public final class TopologyBench extends OneClusterBench {
 
   /** Returns whether one failover was enough. */
   private boolean loseHost(ClusterUnderTest testbed, Subscribers all) throws IOException {
-    LocalCluster cluster = testbed.cluster();
+    ChaosCluster cluster = testbed.cluster();
     long epoch = awaitHealthy(cluster);
     NodeId primary = cluster.primary();
     out.printf(

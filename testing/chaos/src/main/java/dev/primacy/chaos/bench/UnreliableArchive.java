@@ -1,5 +1,6 @@
 package dev.primacy.chaos.bench;
 
+import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.chaos.SetupCommand;
 import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.AcknowledgedWriter;
@@ -146,7 +147,7 @@ record UnreliableArchive(LocalClusterLayout layout, Tool tool) {
    * Restores the backup with PostgreSQL's defaults and none of Primacy's code: as far as the
    * archive reaches, on the latest timeline. Then looks there for the writer's rows.
    */
-  AcknowledgedWriter.Comparison restoreAndCompare(AcknowledgedWriter writer)
+  AcknowledgedWriter.Comparison restoreAndCompare(ChaosWriter writer)
       throws IOException, SQLException {
     Path copy = file("restored");
     Address address = new Address("127.0.0.1", BareServer.freePort());

@@ -1,0 +1,186 @@
+package dev.primacy.chaos;
+
+import dev.primacy.api.v1.ExplainRequest;
+import dev.primacy.api.v1.ExplainResponse;
+import dev.primacy.api.v1.ManagerRole;
+import dev.primacy.api.v1.ReinitNodeRequest;
+import dev.primacy.api.v1.ResumeRequest;
+import dev.primacy.api.v1.StatusRequest;
+import dev.primacy.api.v1.SwitchoverRequest;
+import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.localcluster.FrozenProcesses;
+import dev.primacy.localcluster.HostPlacement;
+import dev.primacy.localcluster.LocalCluster;
+import dev.primacy.localcluster.LocalClusterLayout;
+import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
+import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
+import dev.primacy.localcluster.RestartableProcess;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.ManagerClient;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+
+/** The playground's cluster, with the faults and requests that only tests and benchmarks need. */
+public final class ChaosCluster extends LocalCluster {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
+
+  /**
+   * Writes all files that the processes need, but starts none.
+   *
+   * @param placement the hosts; empty for a cluster on loopback
+   */
+  ChaosCluster(LocalClusterLayout.Spec spec, Optional<HostPlacement> placement) {
+    super(spec, placement, false);
+    writeFiles();
+  }
+
+  /** Starts all processes and waits until the cluster is ready, with progress messages. */
+  public void start(Duration limit, Consumer<String> progress) {
+    start(Map.of(), limit, progress);
+  }
+
+  /** The same, with further keys of the cluster's configuration. */
+  public void start(Map<String, String> settings, Duration limit, Consumer<String> progress) {
+    startManagers(progress);
+    startNodes(settings, progress);
+    awaitSteady(limit, progress);
+    makeApplication(progress);
+  }
+
+  /** Explains the last change of primary. */
+  public ExplainResponse explain() {
+    ExplainRequest last = ExplainRequest.newBuilder().setCluster(plan().cluster().name()).build();
+    return ask(operator -> operator.explain(last));
+  }
+
+  /** Does what {@code primacy resume} does; returns how many failovers had been counted. */
+  public int resumeFailovers() {
+    ResumeRequest request = ResumeRequest.newBuilder().setCluster(plan().cluster().name()).build();
+    return ask(operator -> operator.resume(request)).getCounted();
+  }
+
+  /** Does what {@code primacy reinit} does. */
+  public void reinit(NodeId node) {
+    ReinitNodeRequest request =
+        ReinitNodeRequest.newBuilder()
+            .setCluster(plan().cluster().name())
+            .setNode(node.name())
+            .build();
+    var _ = ask(operator -> operator.reinitNode(request));
+  }
+
+  /** Returns what would prevent a switchover, and what it would cost. */
+  public SwitchoverResponse wouldSwitchover(NodeId to) {
+    SwitchoverRequest request = switchoverTo(to).setDryRun(true).build();
+    return ask(operator -> operator.switchover(request));
+  }
+
+  /** Waits until a running manager says that it is the leader; false if that takes too long. */
+  public boolean awaitLeader(Duration limit) {
+    long deadline = System.nanoTime() + limit.toNanos();
+    while (deadline - System.nanoTime() > 0) {
+      boolean leads =
+          plan().managers().stream()
+              .filter(m -> processes().manager(m.id()).isAlive())
+              .anyMatch(this::leads);
+      if (leads) {
+        return true;
+      }
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+    }
+    return false;
+  }
+
+  /** Whether this manager says that it is the leader; false while it does not answer. */
+  private boolean leads(PlannedManager manager) {
+    try (ManagerClient one =
+        new ManagerClient(List.of(manager.api()), ANSWER, plan().certificate())) {
+      return one
+          .query(operator -> operator.status(StatusRequest.getDefaultInstance()))
+          .getManagersList()
+          .stream()
+          .filter(m -> m.getId().equals(manager.id().name()))
+          .anyMatch(m -> m.getRole() == ManagerRole.MANAGER_ROLE_LEADER);
+    } catch (CommandFailure e) {
+      return false;
+    }
+  }
+
+  /** Returns the number of the host on which a node runs, and the manager beside it. */
+  public int host(NodeId node) {
+    return plan().nodes().stream().map(PlannedNode::id).toList().indexOf(node);
+  }
+
+  /** Returns the manager on the same host as the node, if there is one. */
+  public Optional<ManagerId> managerBeside(NodeId node) {
+    return plan().managers().stream().skip(host(node)).map(PlannedManager::id).findFirst();
+  }
+
+  public void startManager(ManagerId id) {
+    processes().manager(id).start();
+  }
+
+  public void killManager(ManagerId id) {
+    processes().manager(id).kill();
+  }
+
+  /** Returns the process of a node's agent; empty if it does not run. */
+  public Optional<ProcessHandle> agent(NodeId node) {
+    return processes().agent(node).handle();
+  }
+
+  public void startAgent(NodeId node) {
+    processes().agent(node).start();
+  }
+
+  public void killAgent(NodeId node) {
+    processes().agent(node).kill();
+  }
+
+  /** Kills the agent and all processes of its server, as if the host had crashed. */
+  public void killHost(NodeId node) {
+    List<ProcessHandle> server = server(node).processes();
+    processes().agent(node).kill();
+    server.forEach(ProcessHandle::destroyForcibly);
+  }
+
+  /** Freezes the agent and all processes of its server, until the result is closed. */
+  public FrozenProcesses freezeHost(NodeId node) {
+    List<ProcessHandle> all = new ArrayList<>(processes().agent(node).handle().stream().toList());
+    all.addAll(server(node).processes());
+    return FrozenProcesses.of(all);
+  }
+
+  /** Freezes only the PostgreSQL server. */
+  public FrozenProcesses freezeServer(NodeId node) {
+    return FrozenProcesses.of(server(node).processes());
+  }
+
+  /** Freezes only the agent. */
+  public FrozenProcesses freezeAgent(NodeId node) {
+    return FrozenProcesses.of(processes().agent(node).handle().stream().toList());
+  }
+
+  /** Returns the process IDs of the running managers. */
+  public List<Long> managerPids() {
+    return pids(processes().managers());
+  }
+
+  /** Returns the process IDs of the running agents. */
+  public List<Long> agentPids() {
+    return pids(processes().agents());
+  }
+
+  private static List<Long> pids(List<RestartableProcess> children) {
+    return children.stream()
+        .flatMap(child -> child.handle().map(ProcessHandle::pid).stream())
+        .toList();
+  }
+}
