@@ -3,6 +3,7 @@ package dev.primacy.agent;
 import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.QueryActivity;
 import dev.primacy.monitor.ActivityInspector;
+import dev.primacy.os.TaskSupervisor;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -34,7 +35,7 @@ final class ActivityResponder {
 
   void handle(QueryActivity question) {
     if (permits.tryAcquire()) {
-      Thread.ofVirtual().name("inspect").start(() -> answer(question));
+      TaskSupervisor.spawn("inspect", () -> answer(question));
     }
   }
 

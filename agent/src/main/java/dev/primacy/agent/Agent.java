@@ -35,7 +35,9 @@ import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.monitor.AcknowledgedCommitProbe;
 import dev.primacy.monitor.ActivityInspector;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.PostgresPrerequisites;
 import dev.primacy.postgres.config.DebianCluster;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -55,9 +57,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -83,6 +82,8 @@ public final class Agent implements AutoCloseable {
   private static final Duration FOR_SERVER_END = Duration.ofSeconds(10);
   private static final Duration INTERVAL = Duration.ofMillis(20);
 
+  // First, because the other parts create their tasks under it.
+  private final TaskSupervisor tasks = TaskSupervisor.install();
   private final AgentSettings settings;
   private final AgentStateFile stateFile;
   private final LocalPostgres server;
@@ -94,9 +95,7 @@ public final class Agent implements AutoCloseable {
   private final PeerProber peerProber;
   private final ActivityResponder activityResponder;
   private final ConfigurationResponder configurationResponder;
-  private final ScheduledExecutorService scheduler =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("redial").daemon().factory());
+  private final TaskReport taskReport = new TaskReport(tasks);
   private final HealthChecks checks = new HealthChecks(this::requestCommit);
   private final AcknowledgedCommitProbe commits;
   private final AgentPorts ports;
@@ -198,12 +197,12 @@ public final class Agent implements AutoCloseable {
                     this::onOrder,
                     this::onQuery,
                     this::onReportsReceived,
-                    refusal -> onRefusal(manager, refusal),
-                    scheduler));
+                    refusal -> onRefusal(manager, refusal)));
     refusals = new RefusalsByManagers(() -> links.all().size());
     metrics.gauges(
         new AgentGauges(() -> lastReport, measured::running, loop::hasGivenUpClone, links::all)
-            .andThen(this::setCertificateGauge));
+            .andThen(this::setCertificateGauge)
+            .andThen(taskReport::setGauges));
     ports =
         new AgentPorts(
             settings.http(),
@@ -222,12 +221,11 @@ public final class Agent implements AutoCloseable {
 
   /** Repeats the report, because a renewed certificate does not show on an open connection. */
   private void reportCertificate(TlsFiles own) {
-    var _ =
-        scheduler.scheduleWithFixedDelay(
-            () -> sendToAll(link -> link.answer(ConnectionSecurity.status(own))),
-            1,
-            CERTIFICATE_SECONDS,
-            TimeUnit.SECONDS);
+    BackgroundTask.named("certificate-report")
+        .repeat(
+            Duration.ofSeconds(1),
+            Duration.ofSeconds(CERTIFICATE_SECONDS),
+            () -> sendToAll(link -> link.answer(ConnectionSecurity.status(own))));
   }
 
   private void setCertificateGauge(GaugeReadings page) {
@@ -329,7 +327,6 @@ public final class Agent implements AutoCloseable {
     awaitRenewal();
     loop.stop();
     links.close();
-    scheduler.shutdownNow();
     ports.close();
     commits.close();
     otherTools.close();
@@ -338,6 +335,7 @@ public final class Agent implements AutoCloseable {
     leases.close();
     watchdog.ifPresent(HostWatchdog::close);
     server.close();
+    tasks.close();
     stateFile.close();
   }
 
@@ -540,6 +538,7 @@ public final class Agent implements AutoCloseable {
         observed
             .addAllFindings(role.failure().stream().toList())
             .addAllFindings(ports.findings())
+            .addAllFindings(taskReport.findings(System.nanoTime()))
             .addAllFindings(otherTools.findings())
             .setVerifications(verifier.known())
             .addAllVirtualIps(new VirtualIpNotes(settings.postgres().stateDir()).held())

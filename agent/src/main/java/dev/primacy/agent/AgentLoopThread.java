@@ -16,6 +16,7 @@ import dev.primacy.core.time.MonoTime;
 import dev.primacy.fencing.AgentStateFile;
 import dev.primacy.fencing.HostWatchdog;
 import dev.primacy.fencing.LeaseTimer;
+import dev.primacy.os.TaskSupervisor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
@@ -202,9 +203,9 @@ final class AgentLoopThread implements Runnable {
   private void begin(LocalEffect effect) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     lengthyEffect = Optional.of(done);
-    Thread.ofVirtual()
-        .name("effect")
-        .start(() -> {
+    TaskSupervisor.spawn(
+        "effect",
+        () -> {
           try {
             done.complete(server.perform(effect));
           } catch (Throwable e) { // also errors, because no other thread would notice them

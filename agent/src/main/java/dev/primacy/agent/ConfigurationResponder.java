@@ -7,6 +7,7 @@ import dev.primacy.api.v1.CheckConfiguration;
 import dev.primacy.api.v1.HostReloaded;
 import dev.primacy.api.v1.PlanAdoption;
 import dev.primacy.api.v1.ReloadHost;
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.wire.ConfigurationMapper;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
@@ -64,9 +65,9 @@ final class ConfigurationResponder {
 
   private void answer(Supplier<AgentMessage.Builder> work) {
     if (permits.tryAcquire()) {
-      Thread.ofVirtual()
-          .name("configuration")
-          .start(() -> {
+      TaskSupervisor.spawn(
+          "configuration",
+          () -> {
             try {
               answers.accept(work.get());
             } finally {

@@ -7,6 +7,7 @@ import dev.primacy.core.node.AgentAction;
 import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.order.NodeToAsk;
 import dev.primacy.os.FailureText;
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -40,14 +41,15 @@ final class FollowerCheck {
   void ask(AgentAction.AskNodes round) {
     List<CompletableFuture<Boolean>> answers =
         round.nodes().stream()
-            .map(node ->
-                CompletableFuture.supplyAsync(() -> follows(node), Thread::startVirtualThread))
+            .map(node -> TaskSupervisor.supplyAsync("follower-check", () -> follows(node)))
             .toList();
-    Thread.startVirtualThread(() -> {
-      if (answers.stream().allMatch(CompletableFuture::join)) {
-        confirmed.accept(new AgentEvent.AllNodesFollow(round.asked()));
-      }
-    });
+    TaskSupervisor.spawn(
+        "follower-check",
+        () -> {
+          if (answers.stream().allMatch(CompletableFuture::join)) {
+            confirmed.accept(new AgentEvent.AllNodesFollow(round.asked()));
+          }
+        });
   }
 
   private boolean follows(NodeToAsk node) {

@@ -16,6 +16,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.order.Order;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.FailureText;
 import dev.primacy.wire.OrderMapper;
 import io.grpc.ChannelCredentials;
@@ -28,7 +29,6 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -59,7 +59,7 @@ final class ManagerLink implements AutoCloseable {
   private final Consumer<ManagerMessage> questions;
   private final Consumer<ReportsReceived> onReportsReceived;
   private final Consumer<Refusal> refused;
-  private final ScheduledExecutorService scheduler;
+  private final BackgroundTask redial = BackgroundTask.named("redial");
   private final ChannelCredentials credentials;
   private volatile ManagedChannel channel;
 
@@ -87,15 +87,13 @@ final class ManagerLink implements AutoCloseable {
       Consumer<Order> orders,
       Consumer<ManagerMessage> questions,
       Consumer<ReportsReceived> onReportsReceived,
-      Consumer<Refusal> refused,
-      ScheduledExecutorService scheduler) {
+      Consumer<Refusal> refused) {
     this.manager = manager;
     this.hello = hello;
     this.orders = orders;
     this.questions = questions;
     this.onReportsReceived = onReportsReceived;
     this.refused = refused;
-    this.scheduler = scheduler;
     this.credentials = credentials;
     this.channel = newChannel(manager, credentials);
   }
@@ -212,14 +210,14 @@ final class ManagerLink implements AutoCloseable {
         // The old channel would resume its TLS session, and so never present a new certificate.
         channel.shutdown();
         channel = newChannel(manager, credentials);
-        var _ = scheduler.schedule(this::dial, REVOKED_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+        redial.schedule(Duration.ofMillis(REVOKED_PAUSE_MILLIS), this::dial);
         return;
       }
     }
     failures++;
     long most = Math.min(LONGEST_PAUSE_MILLIS, SHORTEST_PAUSE_MILLIS << Math.min(failures, 8));
     long pause = ThreadLocalRandom.current().nextLong(SHORTEST_PAUSE_MILLIS, most + 1);
-    var _ = scheduler.schedule(this::dial, pause, TimeUnit.MILLISECONDS);
+    redial.schedule(Duration.ofMillis(pause), this::dial);
   }
 
   // One outage shows as many different errors. Only one of TLS is news, because it needs another
@@ -258,7 +256,7 @@ final class ManagerLink implements AutoCloseable {
     if (stream == which) {
       name = Optional.of(by);
     }
-    var _ = scheduler.schedule(() -> markAccepted(which), SETTLED_MILLIS, TimeUnit.MILLISECONDS);
+    redial.schedule(Duration.ofMillis(SETTLED_MILLIS), () -> markAccepted(which));
   }
 
   private synchronized void markAccepted(Stream which) {

@@ -8,6 +8,7 @@ import dev.primacy.metrics.AgentMetric;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.monitor.ConnectionProbe;
 import dev.primacy.monitor.HostNames;
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.wire.ApiEnums;
 import java.time.Duration;
 import java.util.Locale;
@@ -40,7 +41,7 @@ final class PeerProber {
   void handle(ProbePeer query) {
     Address.parse(query.getAddress())
         .filter(underWay::add)
-        .ifPresent(address -> Thread.ofVirtual().name("ask").start(() -> runProbe(query, address)));
+        .ifPresent(address -> TaskSupervisor.spawn("ask", () -> runProbe(query, address)));
   }
 
   private void runProbe(ProbePeer query, Address address) {

@@ -8,8 +8,9 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.fencing.AgentStateFile;
 import dev.primacy.monitor.AcknowledgedCommitProbe;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.process.BackgroundTask;
+import dev.primacy.os.TaskSupervisor;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.time.Duration;
@@ -175,11 +176,12 @@ public final class VirtualIp {
       address.hold();
       renewal = Deadline.in(RENEWAL);
       // Again and again, because a cut-off holder may have answered a neighbour meanwhile.
-      Thread.startVirtualThread(this::announce);
+      TaskSupervisor.spawn("virtual-ip", this::announce);
     }
     if (isNew) {
       // On another thread, because a hung disk must not delay the renewal.
-      Thread.startVirtualThread(
+      TaskSupervisor.spawn(
+          "virtual-ip",
           () -> new VirtualIpNotes(settings.postgres().stateDir()).add(address.address()));
       LOGGER.info("{} has taken {}", settings.node(), address.address());
     }

@@ -30,8 +30,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.Test;
 
 final class AgentGaugesTest {
@@ -118,17 +116,15 @@ final class AgentGaugesTest {
             facts,
             new MonoTime(0));
     long now = System.nanoTime();
-    try (ScheduledExecutorService redial = Executors.newSingleThreadScheduledExecutor();
-        ManagerLink link =
-            new ManagerLink(
-                new Address("127.0.0.1", 1),
-                InsecureChannelCredentials.create(),
-                Hello.getDefaultInstance(),
-                _ -> {},
-                _ -> {},
-                _ -> {},
-                _ -> {},
-                redial)) {
+    try (ManagerLink link =
+        new ManagerLink(
+            new Address("127.0.0.1", 1),
+            InsecureChannelCredentials.create(),
+            Hello.getDefaultInstance(),
+            _ -> {},
+            _ -> {},
+            _ -> {},
+            _ -> {})) {
       metrics.gauges(
           new AgentGauges(
               () -> Optional.of(new AgentGauges.TimedReport(report, details.build(), now)),

@@ -8,13 +8,11 @@ import dev.primacy.core.node.WatchdogDuty;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.units.Units;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.postgres.Findings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -33,9 +31,7 @@ public final class HostWatchdog implements AutoCloseable {
 
   private final WatchdogSettings settings;
   private final WatchdogDevice device;
-  private final ScheduledExecutorService feeder =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("watchdog").daemon().factory());
+  private final BackgroundTask feeder = BackgroundTask.critical("watchdog");
 
   // All guarded by this.
   private Optional<Lease> lease;
@@ -59,7 +55,7 @@ public final class HostWatchdog implements AutoCloseable {
     this.device = new WatchdogDevice(settings.device());
     this.lease = lease;
     inherited = device.isArmed();
-    var _ = feeder.scheduleWithFixedDelay(this::feed, 0, FEED_MILLIS, TimeUnit.MILLISECONDS);
+    feeder.repeat(Duration.ZERO, Duration.ofMillis(FEED_MILLIS), this::feed);
   }
 
   public synchronized void keep(Optional<Lease> renewed) {
@@ -229,6 +225,6 @@ public final class HostWatchdog implements AutoCloseable {
   /** Stops feeding. A device that is still armed then resets the host. */
   @Override
   public void close() {
-    feeder.shutdownNow();
+    feeder.cancel();
   }
 }

@@ -2,13 +2,11 @@ package dev.primacy.fencing;
 
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.FailureText;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,13 +22,10 @@ public final class LeaseTimer implements AutoCloseable {
 
   private final LeaseFile file;
   private final Runnable quit;
-  private final ScheduledExecutorService clock =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("lease").daemon().factory());
-  // A thread of its own, because a hanging disk must block neither the agent's loop nor the
-  // timer.
-  private final ExecutorService disk =
-      Executors.newSingleThreadExecutor(Thread.ofPlatform().name("lease-file").daemon().factory());
+  private final BackgroundTask clock = BackgroundTask.critical("lease");
+  // Separate tasks, because a hung disk must block neither the agent's loop nor the timer.
+  private final BackgroundTask log = BackgroundTask.named("lease-log");
+  private final BackgroundTask disk = BackgroundTask.named("lease-file");
 
   private volatile Optional<Lease> kept = Optional.empty();
 
@@ -48,10 +43,10 @@ public final class LeaseTimer implements AutoCloseable {
       return;
     }
     kept = lease;
-    disk.execute(() -> save(lease));
+    disk.request(this::save);
     lease.ifPresent(held -> {
       long left = held.length().toNanos() - now().since(held.asked()).toNanos();
-      var _ = clock.schedule(this::endIfOver, Math.max(0, left), TimeUnit.NANOSECONDS);
+      clock.schedule(Duration.ofNanos(Math.max(0, left)), this::endIfOver);
     });
   }
 
@@ -60,12 +55,9 @@ public final class LeaseTimer implements AutoCloseable {
     return kept.filter(lease -> lease.isOverdue(now()));
   }
 
-  private void save(Optional<Lease> lease) {
-    if (!lease.equals(kept)) {
-      return; // a newer lease is saved next
-    }
+  private void save() {
     try {
-      file.save(lease);
+      file.save(kept);
     } catch (IOException e) {
       // The next agent would find an older lease and stop the server too early, which is safe.
       LOGGER.warn(
@@ -82,15 +74,12 @@ public final class LeaseTimer implements AutoCloseable {
     if (kept.filter(lease -> lease.isOver(now())).isEmpty()) {
       return;
     }
-    LOGGER.error(
-        "no manager renewed the lease in time, and not all other nodes confirmed this primary, so PostgreSQL is stopped and writes fail; a primary"
-            + " is chosen again when a majority of the managers answers");
-    try {
-      quit.run();
-    } catch (RuntimeException e) {
-      LOGGER.error("cannot stop PostgreSQL after the end of its lease; trying again", e);
-    }
-    var _ = clock.schedule(this::endIfOver, AGAIN_MILLIS, TimeUnit.MILLISECONDS);
+    log.request(() ->
+        LOGGER.error(
+            "no manager renewed the lease in time, and not all other nodes confirmed this primary, so PostgreSQL is stopped and writes fail; a primary"
+                + " is chosen again when a majority of the managers answers"));
+    clock.schedule(Duration.ofMillis(AGAIN_MILLIS), this::endIfOver);
+    quit.run();
   }
 
   private static MonoTime now() {
@@ -99,12 +88,8 @@ public final class LeaseTimer implements AutoCloseable {
 
   @Override
   public void close() {
-    clock.shutdownNow();
-    disk.shutdown();
-    try {
-      var _ = disk.awaitTermination(1, TimeUnit.SECONDS); // the next agent needs the last renewal
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    clock.cancel();
+    disk.shutDown();
+    var _ = disk.awaitIdle(Duration.ofSeconds(1)); // the next agent needs the last renewal
   }
 }

@@ -19,6 +19,7 @@ import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.os.TaskSupervisor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,6 +118,24 @@ final class HostWatchdogIT {
         .as("it was fed")
         .isGreaterThan(Duration.ofSeconds(4))
         .isLessThan(terms.withMargin());
+  }
+
+  @Test
+  @SuppressWarnings({"NullAway", "NullOptional"}) // null stands for any bug
+  void isStillFedAfterAnException() throws IOException {
+    TaskSupervisor tasks = TaskSupervisor.install();
+    opened.push(tasks);
+    StandInWatchdog device = device();
+    Files.write(device.device(), new byte[1], StandardOpenOption.WRITE);
+    HostWatchdog watchdog = agent(device, null);
+    var soon = await().dontCatchUncaughtExceptions().atMost(Duration.ofSeconds(20));
+    soon.until(
+        () -> tasks.statuses(System.nanoTime()).stream().anyMatch(task -> task.failures() > 0));
+
+    watchdog.keep(lease(LONG));
+
+    // Only the feeding task takes over a device that is armed already.
+    soon.until(() -> watchdog.follow(BACKED, PRIMARY).isPresent());
   }
 
   @Test

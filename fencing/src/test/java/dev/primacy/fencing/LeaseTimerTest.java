@@ -60,7 +60,7 @@ final class LeaseTimerTest {
               throw new IllegalStateException("no");
             })) {
       stubborn.keep(Optional.of(lease(System.nanoTime(), 1)));
-      await().until(() -> attempts.get() > 1);
+      await().dontCatchUncaughtExceptions().until(() -> attempts.get() > 1);
       stubborn.keep(Optional.empty());
     }
   }

@@ -128,6 +128,16 @@ public enum AgentMetric implements Metric {
       "How long the current action on the server has been running, by effect; no series while there"
           + " is none.",
       "effect"),
+  TASK_FAILURES(
+      "primacy_agent_task_failures",
+      GAUGE,
+      "How many runs in a row of a background task have failed; no series while it succeeds.",
+      "task"),
+  TASK_RUNNING(
+      "primacy_agent_task_running_seconds",
+      GAUGE,
+      "How long the current run of a background task has lasted; no series below a second.",
+      "task"),
   COPIED(
       "primacy_agent_copied_bytes",
       GAUGE,

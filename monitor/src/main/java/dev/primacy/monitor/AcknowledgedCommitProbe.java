@@ -1,13 +1,10 @@
 package dev.primacy.monitor;
 
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -26,15 +23,7 @@ public final class AcknowledgedCommitProbe implements AutoCloseable {
 
   private final LocalServerSettings config;
   private final LongConsumer acknowledged;
-  private final ExecutorService thread =
-      new ThreadPoolExecutor(
-          0,
-          1,
-          1,
-          TimeUnit.MINUTES,
-          new ArrayBlockingQueue<>(1),
-          Thread.ofPlatform().name("health-commit").daemon().factory(),
-          new ThreadPoolExecutor.DiscardPolicy());
+  private final BackgroundTask task = BackgroundTask.named("health-commit");
   private volatile @Nullable SuperuserSession session;
 
   /**
@@ -48,7 +37,7 @@ public final class AcknowledgedCommitProbe implements AutoCloseable {
 
   /** Asks for a commit that begins after this call, and returns at once. */
   public void request() {
-    thread.execute(() -> {
+    task.request(() -> {
       // The kept session may be from before a restart of the server.
       boolean wasKept = session != null;
       if (!commit() && wasKept) {
@@ -93,7 +82,7 @@ public final class AcknowledgedCommitProbe implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.shutdownNow();
+    task.cancel();
     disconnect();
   }
 }

@@ -1,6 +1,7 @@
 package dev.primacy.monitor;
 
 import dev.primacy.core.id.Address;
+import dev.primacy.os.TaskSupervisor;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -9,7 +10,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -27,9 +27,7 @@ public final class HostNames {
   private final Map<String, String> known = new ConcurrentHashMap<>();
   private final Map<String, CompletableFuture<Optional<String>>> lookups =
       new ConcurrentHashMap<>();
-  // A lookup that hangs would occupy one of the few carriers of all virtual threads.
-  private final Executor threads =
-      Executors.newCachedThreadPool(Thread.ofPlatform().name("lookup").daemon().factory());
+  private final Executor threads = TaskSupervisor.current().executor();
 
   public HostNames() {
     this(HostNames::resolve);

@@ -1,5 +1,6 @@
 package dev.primacy.monitor;
 
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.process.Libc;
 import java.time.Duration;
 import java.util.OptionalInt;
@@ -29,8 +30,7 @@ final class ProcessWatch implements AutoCloseable {
     this.pid = pid;
     this.isAlive = isAlive;
     this.onEnd = onEnd;
-    // A platform thread, because it waits inside a system call.
-    this.thread = Thread.ofPlatform().daemon().name("watch-" + pid).start(this::watch);
+    this.thread = TaskSupervisor.spawn("watch-" + pid, this::watch);
   }
 
   boolean isFor(int otherPid) {

@@ -2,6 +2,7 @@ package dev.primacy.monitor;
 
 import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.os.Deadline;
+import dev.primacy.os.TaskSupervisor;
 import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -41,9 +42,8 @@ final class RecentInventory {
   private synchronized Thread runningScan() {
     if (scan == null || !scan.isAlive()) {
       scan =
-          Thread.ofVirtual()
-              .name("inventory")
-              .start(() -> last = new Scanned(scanner.get(), Deadline.in(RECENT)));
+          TaskSupervisor.spawn(
+              "inventory", () -> last = new Scanned(scanner.get(), Deadline.in(RECENT)));
     }
     return scan;
   }

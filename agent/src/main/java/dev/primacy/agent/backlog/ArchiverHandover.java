@@ -2,10 +2,10 @@ package dev.primacy.agent.backlog;
 
 import dev.primacy.agent.archive.WalArchive;
 import dev.primacy.core.order.Goal;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
 import java.io.IOException;
@@ -13,8 +13,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -113,11 +111,13 @@ public final class ArchiverHandover {
     LOGGER.info(
         "the agent ended the archiver after the last checkpoint; the next primary archives the rest");
     // Its command goes on for a while, because cp would leave half a file in the archive.
-    CompletableFuture.delayedExecutor(FOR_LAST_COMMAND.toSeconds(), TimeUnit.SECONDS)
-        .execute(() -> {
-          if (command.stream().anyMatch(ProcessHandle::isAlive)) {
-            Libc.killGroup((int) archiver.pid());
-          }
-        });
+    BackgroundTask.named("archive-command-limit")
+        .schedule(
+            FOR_LAST_COMMAND,
+            () -> {
+              if (command.stream().anyMatch(ProcessHandle::isAlive)) {
+                Libc.killGroup((int) archiver.pid());
+              }
+            });
   }
 }

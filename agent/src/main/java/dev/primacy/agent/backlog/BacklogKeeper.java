@@ -10,12 +10,13 @@ import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.DataDirectory;
-import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.session.KeptSession;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -216,7 +217,8 @@ public final class BacklogKeeper implements AutoCloseable {
   public void close() {
     closed = true;
     store.outdateViews();
-    Thread.startVirtualThread(this::closeSessions); // a round may wait for a server that hangs
+    TaskSupervisor.spawn(
+        "close-sessions", this::closeSessions); // a round may wait for a server that hangs
   }
 
   /** Whether it is closed, and its last round is over. */

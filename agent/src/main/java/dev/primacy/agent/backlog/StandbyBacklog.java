@@ -4,13 +4,14 @@ import dev.primacy.agent.backlog.BacklogStore.View;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.Address;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.WalOriginals;
 import dev.primacy.postgres.config.SlotLimit;
-import dev.primacy.postgres.process.BackgroundTask;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -182,7 +183,7 @@ final class StandbyBacklog implements AutoCloseable {
   private void disconnect() {
     Optional<PeerWal> open = primary;
     primary = Optional.empty();
-    open.ifPresent(peer -> Thread.ofVirtual().start(peer::close));
+    open.ifPresent(peer -> TaskSupervisor.spawn("close-sessions", peer::close));
   }
 
   /** Ends the work until the next call of {@link #follow}. */

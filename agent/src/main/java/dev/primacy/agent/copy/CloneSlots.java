@@ -2,11 +2,11 @@ package dev.primacy.agent.copy;
 
 import dev.primacy.core.id.Address;
 import dev.primacy.core.wal.Lsn;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.gate.ChangeGate;
 import dev.primacy.postgres.gate.ChangeKind;
-import dev.primacy.postgres.process.BackgroundTask;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

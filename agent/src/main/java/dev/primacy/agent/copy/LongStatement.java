@@ -1,6 +1,7 @@
 package dev.primacy.agent.copy;
 
 import dev.primacy.os.Deadline;
+import dev.primacy.os.TaskSupervisor;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -20,7 +21,7 @@ public interface LongStatement {
           statement.execute();
           return true;
         });
-    Thread.ofVirtual().name("long-statement").start(task);
+    TaskSupervisor.spawn("long-statement", task);
     if (!deadline.await(Duration.ofMillis(10), task::isDone)) {
       return false;
     }

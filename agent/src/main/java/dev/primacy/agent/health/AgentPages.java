@@ -8,13 +8,13 @@ import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.MetricsPage;
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.tls.HttpPort;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
-import java.util.concurrent.Executors;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLContext;
 
@@ -62,7 +62,7 @@ public final class AgentPages {
   }
 
   private static HttpServer start(HttpServer http, HttpHandler checks) {
-    http.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
+    http.setExecutor(TaskSupervisor.current().executor());
     http.createContext("/", checks);
     http.start();
     return http;

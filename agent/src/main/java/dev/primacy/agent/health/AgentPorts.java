@@ -7,6 +7,7 @@ import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.metrics.Metrics;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.PostgresTls;
 import dev.primacy.tls.HttpPort;
@@ -15,14 +16,12 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,9 +46,7 @@ public final class AgentPorts implements AutoCloseable {
 
   private record Port(Address address, boolean isRequired, Opener opener) {}
 
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("health-port").daemon().factory());
+  private final BackgroundTask task = BackgroundTask.named("health-port");
   private final Findings findings = new Findings();
   private final HealthChecks checks;
   private final LocalPatroni patroni;
@@ -93,8 +90,7 @@ public final class AgentPorts implements AutoCloseable {
 
   public synchronized void start() {
     if (!shared.isEmpty()) {
-      var _ =
-          thread.scheduleWithFixedDelay(this::follow, 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+      task.repeat(Duration.ZERO, Duration.ofMillis(INTERVAL_MILLIS), this::follow);
     }
   }
 
@@ -136,7 +132,7 @@ public final class AgentPorts implements AutoCloseable {
 
   /** Opens or closes the shared port, as Patroni comes and goes. */
   synchronized void follow() {
-    if (thread.isShutdown()) {
+    if (task.isShutDown()) {
       return;
     }
     if (checks.isManaged()) {
@@ -239,7 +235,7 @@ public final class AgentPorts implements AutoCloseable {
 
   @Override
   public synchronized void close() {
-    thread.shutdownNow();
+    task.cancel();
     open.values().forEach(server -> server.stop(0));
   }
 }

@@ -5,13 +5,13 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNLOGGED_
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.disk.UnloggedFiles;
 import dev.primacy.postgres.gate.ChangeKind;
-import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;

@@ -6,12 +6,13 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.AutoConf;
-import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.session.ConnInfo;
 import dev.primacy.postgres.session.KeptSession;
 import dev.primacy.postgres.session.ServerState;
@@ -241,6 +242,6 @@ public final class LogicalSlotWatch implements AutoCloseable {
   @Override
   public void close() {
     isClosed = true;
-    Thread.ofVirtual().name("logical-slots").start(this::closeSessions); // a round may hang
+    TaskSupervisor.spawn("logical-slots", this::closeSessions); // a round may hang
   }
 }

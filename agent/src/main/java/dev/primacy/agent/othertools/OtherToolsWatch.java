@@ -2,12 +2,11 @@ package dev.primacy.agent.othertools;
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.postgres.Findings;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -18,9 +17,7 @@ public final class OtherToolsWatch implements AutoCloseable {
 
   private static final int INTERVAL_SECONDS = 5;
 
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("other-tools").daemon().factory());
+  private final BackgroundTask task = BackgroundTask.named("other-tools");
   private final Findings findings = new Findings();
   private final OtherTools tools;
   private final BooleanSupplier isManaged;
@@ -31,9 +28,8 @@ public final class OtherToolsWatch implements AutoCloseable {
   }
 
   public void start() {
-    var _ =
-        thread.scheduleWithFixedDelay(
-            this::look, INTERVAL_SECONDS, INTERVAL_SECONDS, TimeUnit.SECONDS);
+    task.repeat(
+        Duration.ofSeconds(INTERVAL_SECONDS), Duration.ofSeconds(INTERVAL_SECONDS), this::look);
   }
 
   void look() {
@@ -58,6 +54,6 @@ public final class OtherToolsWatch implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.shutdownNow();
+    task.cancel();
   }
 }

@@ -3,6 +3,7 @@ package dev.primacy.agent.rebuild;
 import dev.primacy.agent.shell.ShellCommand;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.datadir.DataDirectory;
@@ -57,9 +58,8 @@ final class ReplayServer implements AutoCloseable {
     ShellCommand server =
         new ShellCommand("exec \"$@\"").withArguments(command(timeline)).onLine(this::read);
     run =
-        CompletableFuture.supplyAsync(
-            () -> server.run(Deadline.in(config.times().copy(), () -> closed)),
-            Thread.ofVirtual().name("replay-server")::start);
+        TaskSupervisor.supplyAsync(
+            "replay-server", () -> server.run(Deadline.in(config.times().copy(), () -> closed)));
   }
 
   /** Returns the directory from which the server takes the segment that it has asked for. */

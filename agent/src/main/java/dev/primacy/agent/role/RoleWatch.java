@@ -8,14 +8,12 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.os.BackgroundTask;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
@@ -47,15 +45,7 @@ public final class RoleWatch implements AutoCloseable {
   private final ClusterId cluster;
   private final NodeId node;
   // If a run already waits, it will find the newest role.
-  private final ThreadPoolExecutor runner =
-      new ThreadPoolExecutor(
-          1,
-          1,
-          0,
-          TimeUnit.SECONDS,
-          new ArrayBlockingQueue<>(1),
-          Thread.ofPlatform().name("role-change").daemon().factory(),
-          new ThreadPoolExecutor.DiscardPolicy());
+  private final BackgroundTask runner = BackgroundTask.named("role-change");
   private volatile Optional<ServerFinding> failure = Optional.empty();
 
   // Guarded by this, which is never held while the command runs.
@@ -120,13 +110,13 @@ public final class RoleWatch implements AutoCloseable {
   /**
    * Runs the command for a server that was stopped with its host, and waits a short time for it.
    */
-  public void hostShutsDown() throws InterruptedException {
+  public void hostShutsDown() {
     synchronized (this) {
       report = Optional.empty();
       changeTo(Role.STOPPED);
     }
-    runner.shutdown();
-    var _ = runner.awaitTermination(AT_SHUTDOWN.toMillis(), TimeUnit.MILLISECONDS);
+    runner.shutDown();
+    var _ = runner.awaitIdle(AT_SHUTDOWN);
   }
 
   private Role roleIn(AgentReport now) {
@@ -167,7 +157,7 @@ public final class RoleWatch implements AutoCloseable {
 
   private void schedule() {
     isDue = role != Role.UNKNOWN;
-    runner.execute(() -> nextRun().ifPresent(this::run));
+    runner.request(() -> nextRun().ifPresent(this::run));
   }
 
   private record Call(RoleChangeCommand command, Role role, Role previous, long epoch) {}
@@ -239,11 +229,7 @@ public final class RoleWatch implements AutoCloseable {
   /** Kills a running command, so that it cannot overtake that of the next agent. */
   @Override
   public void close() {
-    runner.shutdownNow();
-    try {
-      var _ = runner.awaitTermination(FOR_KILL.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    runner.cancel();
+    var _ = runner.awaitIdle(FOR_KILL);
   }
 }

@@ -6,6 +6,7 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.monitor.WalEndFinder;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
@@ -211,7 +212,7 @@ public final class DurabilityRuleLoader {
     SuperuserSession asking = SuperuserSession.open(config, config.times().effect());
     int pid = asking.one("select pg_backend_pid()", row -> row.getInt(1));
     AtomicBoolean ended = new AtomicBoolean();
-    Thread.ofVirtual().name("checkpoint").start(() -> checkpoint(asking, ended));
+    TaskSupervisor.spawn("checkpoint", () -> checkpoint(asking, ended));
     SuperuserSession session = instance.session();
     return EffectOutcome.doneIf(
         deadline.await(INTERVAL, () -> ended.get() || waitsForItsEnd(session, pid)),

@@ -8,6 +8,7 @@ import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.PostgresConfiguration;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
@@ -16,13 +17,11 @@ import dev.primacy.wire.OrderMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,9 +46,7 @@ public final class ReceivedConfiguration implements AutoCloseable {
 
   private final LocalInstance instance;
   private final Path file;
-  private final ScheduledExecutorService worker =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofVirtual().name("configuration").factory());
+  private final BackgroundTask worker = BackgroundTask.named("configuration");
   private final ReentrantLock checking = new ReentrantLock();
 
   // Guarded by this.
@@ -84,12 +81,12 @@ public final class ReceivedConfiguration implements AutoCloseable {
           "{} is damaged; PostgreSQL keeps its settings until a manager sends them again", file);
     }
     publish();
-    var _ = worker.scheduleWithFixedDelay(this::update, 0, RETRY_SECONDS, TimeUnit.SECONDS);
+    worker.repeat(Duration.ZERO, Duration.ofSeconds(RETRY_SECONDS), this::update);
   }
 
   /** Takes the configuration of an order, unless a newer order has come. It never blocks. */
   public synchronized void offer(OrderStamp from, Optional<ClusterConfiguration> offered) {
-    if (AGE.compare(from, stamp) < 0 || worker.isShutdown()) {
+    if (AGE.compare(from, stamp) < 0 || worker.isShutDown()) {
       return;
     }
     stamp = from;
@@ -101,7 +98,7 @@ public final class ReceivedConfiguration implements AutoCloseable {
         usable = newest;
       }
       publish();
-      worker.execute(this::update);
+      worker.request(this::update);
     }
   }
 
@@ -145,7 +142,7 @@ public final class ReceivedConfiguration implements AutoCloseable {
   private void save() {
     KeptConfiguration kept;
     synchronized (this) {
-      if (!unsaved || worker.isShutdown()) {
+      if (!unsaved || worker.isShutDown()) {
         return;
       }
       unsaved = false;
@@ -198,6 +195,6 @@ public final class ReceivedConfiguration implements AutoCloseable {
 
   @Override
   public synchronized void close() {
-    worker.shutdown();
+    worker.shutDown();
   }
 }

@@ -4,6 +4,7 @@ import dev.primacy.core.units.Amounts;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.process.Libc;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -122,8 +123,7 @@ public final class ShellCommand {
       return unfinished("could not be started: " + FailureText.of(e));
     }
     try {
-      Thread reader =
-          Thread.ofPlatform().name("command-output").daemon().start(() -> read(process));
+      Thread reader = TaskSupervisor.spawn("command-output", () -> read(process));
       while (!process.waitFor(deadline.orIn(INTERVAL).remaining())) {
         if (deadline.hasPassed()) {
           return unfinished(

@@ -10,12 +10,13 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.wal.Lsn;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.SlotLimit;
-import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.session.KeptSession;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -164,12 +165,14 @@ public final class SlotKeeper implements AutoCloseable {
   @Override
   public void close() {
     endRounds();
-    Thread.startVirtualThread(() -> {
-      synchronized (session) {
-        session.close();
-        ended = true;
-      }
-    });
+    TaskSupervisor.spawn(
+        "close-sessions",
+        () -> {
+          synchronized (session) {
+            session.close();
+            ended = true;
+          }
+        });
   }
 
   /** Whether it is closed, and its last round is over. */

@@ -3,6 +3,7 @@ package dev.primacy.agent.slots;
 import dev.primacy.agent.copy.CopySource;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.wal.Lsn;
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.session.Queries;
 import dev.primacy.postgres.session.SlotFeedback;
@@ -178,11 +179,13 @@ final class UpstreamSlots implements AutoCloseable {
   /** Does not wait for a reading, which may hang on a failed primary. */
   @Override
   public void close() {
-    Thread.startVirtualThread(() -> {
-      synchronized (this) {
-        closed = true;
-        disconnect();
-      }
-    });
+    TaskSupervisor.spawn(
+        "close-sessions",
+        () -> {
+          synchronized (this) {
+            closed = true;
+            disconnect();
+          }
+        });
   }
 }

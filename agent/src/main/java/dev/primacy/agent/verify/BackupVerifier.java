@@ -11,6 +11,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.WallClock;
@@ -20,11 +21,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
@@ -43,9 +42,7 @@ public final class BackupVerifier implements AutoCloseable {
 
   private final Host host;
   private final Path file;
-  private final ExecutorService worker =
-      Executors.newSingleThreadExecutor(
-          Thread.ofPlatform().name("backup-verify").daemon().factory());
+  private final BackgroundTask worker = BackgroundTask.named("backup-verify");
   private volatile Verifications known =
       Verifications.getDefaultInstance(); // written under this lock
   private volatile Optional<String> cancelled = Optional.empty();
@@ -70,7 +67,7 @@ public final class BackupVerifier implements AutoCloseable {
     load();
     if (known.hasOwn()) {
       Verification last = known.getOwn();
-      worker.execute(() -> removeLeftovers(last));
+      worker.enqueue(() -> removeLeftovers(last));
     }
   }
 
@@ -82,8 +79,8 @@ public final class BackupVerifier implements AutoCloseable {
   public synchronized void learn(Verifications others) {
     Verifications before = known;
     known = withNewest(before, others);
-    if (!known.equals(before) && !worker.isShutdown()) {
-      worker.execute(this::save);
+    if (!known.equals(before) && !worker.isShutDown()) {
+      worker.enqueue(this::save);
     }
   }
 
@@ -94,7 +91,7 @@ public final class BackupVerifier implements AutoCloseable {
 
   /** Begins a run, unless one is in progress. */
   public synchronized void start(Verification asked) {
-    if (known.getOwn().getPhase() != VERIFICATION_PHASE_RUNNING && !worker.isShutdown()) {
+    if (known.getOwn().getPhase() != VERIFICATION_PHASE_RUNNING && !worker.isShutDown()) {
       cancelled = Optional.empty();
       Verification run =
           asked.toBuilder()
@@ -103,7 +100,7 @@ public final class BackupVerifier implements AutoCloseable {
               .setMessage("checking the free space")
               .build();
       publish(run);
-      worker.execute(() -> verify(run.toBuilder()));
+      worker.enqueue(() -> verify(run.toBuilder()));
     }
   }
 
@@ -221,13 +218,9 @@ public final class BackupVerifier implements AutoCloseable {
   public void close() {
     synchronized (this) {
       cancelled = Optional.of(AGENT_ENDED);
-      worker.shutdown();
+      worker.shutDown();
     }
-    try {
-      var _ = worker.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    var _ = worker.awaitIdle(Duration.ofSeconds(CLOSE_SECONDS));
   }
 
   /** Returns the directory for a node's copy. Several agents may share a scratch directory. */

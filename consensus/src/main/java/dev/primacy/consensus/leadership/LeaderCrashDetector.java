@@ -5,16 +5,14 @@ import dev.primacy.consensus.leadership.KnownLeader.LeaderTerm;
 import dev.primacy.consensus.leadership.LeaderSuccession.Agreed;
 import dev.primacy.consensus.leadership.LeaderSuccession.NotAgreed;
 import dev.primacy.consensus.leadership.LeaderSuccession.Survivor;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.FailureText;
 import dev.primacy.raft.v1.LeaderCheckRequest;
 import dev.primacy.raft.v1.LeaderCheckResponse;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -48,7 +46,7 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
   private final KnownLeader knownLeader;
   private final Function<Member, PortProbeResult> portProbe;
   private final LeaderCrashCheckClient checkClient;
-  private final ScheduledExecutorService scheduler;
+  private final BackgroundTask scheduler;
   private final AtomicBoolean checkRequested = new AtomicBoolean();
 
   // Only the clock's thread uses these fields.
@@ -63,9 +61,7 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
     this.checkClient = checkClient;
     this.knownLeader = knownLeader;
     this.portProbe = portProbe;
-    scheduler =
-        Executors.newSingleThreadScheduledExecutor(
-            Thread.ofPlatform().name(name + "-log-leader").daemon().factory());
+    scheduler = BackgroundTask.critical(name + "-log-leader");
   }
 
   @Override
@@ -185,17 +181,13 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
     }
   }
 
-  private void later(Runnable task, long millis) {
-    try {
-      var _ = scheduler.schedule(task, millis, TimeUnit.MILLISECONDS);
-    } catch (RejectedExecutionException e) {
-      LOGGER.debug("closed", e);
-    }
+  private void later(BackgroundTask.Work work, long millis) {
+    scheduler.schedule(Duration.ofMillis(millis), work);
   }
 
   @Override
   public void close() {
-    scheduler.shutdownNow();
+    scheduler.cancel();
     checkClient.close();
   }
 }

@@ -20,15 +20,15 @@ import dev.primacy.consensus.transport.RaftPortLimiter;
 import dev.primacy.consensus.transport.RaftPortSecurity;
 import dev.primacy.consensus.transport.RaftRevocationCheck;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.FailureText;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.Thread.UncaughtExceptionHandler;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -54,12 +54,9 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   private final LeadershipConfirmer confirmations;
   private final RaftGroupAdmin admin;
 
-  // A Ratis server that fails by itself reports nothing, so it is checked regularly. Each of the
-  // two
-  // checks has a thread, because a stalled disk blocks one of them.
-  private final ScheduledExecutorService checks =
-      Executors.newScheduledThreadPool(
-          2, Thread.ofPlatform().name("log-check-", 1).daemon().factory());
+  // A Ratis server that fails by itself reports nothing, so it is checked regularly.
+  private final BackgroundTask serverCheck = BackgroundTask.named("raft-server-check");
+  private final BackgroundTask diskCheck = BackgroundTask.named("raft-disk-check");
 
   private RatisLog(
       RaftDirectory directory,
@@ -111,9 +108,9 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     try {
       log.server.start();
       directory.formed();
-      log.repeat(EVERY_MILLIS, log::checkServer);
+      repeat(log.serverCheck, EVERY_MILLIS, log::checkServer);
       StalledLeader stalls = new StalledLeader(log.server, directory.group(), log.admin);
-      log.repeat(StalledDisk.EVERY_MILLIS, stalls::check);
+      repeat(log.diskCheck, StalledDisk.EVERY_MILLIS, stalls::check);
       return log;
     } catch (IOException | RuntimeException e) {
       log.close();
@@ -233,8 +230,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     return RatisStatusReader.read(server, directory.group());
   }
 
-  private void repeat(long everyMillis, Runnable check) {
-    var _ = checks.scheduleWithFixedDelay(check, everyMillis, everyMillis, TimeUnit.MILLISECONDS);
+  private static void repeat(BackgroundTask task, long everyMillis, BackgroundTask.Work check) {
+    task.repeat(Duration.ofMillis(everyMillis), Duration.ofMillis(everyMillis), check);
   }
 
   private void checkServer() {
@@ -266,7 +263,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   @Override
   public void close() {
     events.close();
-    checks.shutdownNow();
+    serverCheck.cancel();
+    diskCheck.cancel();
     crashDetector.close();
     submissions.close();
     try {

@@ -5,6 +5,7 @@ import dev.primacy.api.v1.HighWaterMarks;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.NodeHighWaterMark;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.wire.ReportMapper;
@@ -12,12 +13,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,9 +38,7 @@ public final class HighWaterMarkFile implements AutoCloseable {
 
   private final Path file;
   private final String group;
-  private final ScheduledExecutorService scheduler =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("high-water-marks").daemon().factory());
+  private final BackgroundTask task = BackgroundTask.named("high-water-marks");
   private HighWaterMarks saved = HighWaterMarks.getDefaultInstance();
   private boolean failing;
 
@@ -78,9 +75,10 @@ public final class HighWaterMarkFile implements AutoCloseable {
 
   /** Saves the newest values from now on, every 10 s if they have changed. */
   public void keep(Supplier<SortedMap<ClusterId, ControlLoop.Snapshot>> snapshots) {
-    var _ =
-        scheduler.scheduleWithFixedDelay(
-            () -> save(snapshots.get()), EVERY_SECONDS, EVERY_SECONDS, TimeUnit.SECONDS);
+    task.repeat(
+        Duration.ofSeconds(EVERY_SECONDS),
+        Duration.ofSeconds(EVERY_SECONDS),
+        () -> save(snapshots.get()));
   }
 
   /** Saves the values if they have changed. */
@@ -111,6 +109,6 @@ public final class HighWaterMarkFile implements AutoCloseable {
 
   @Override
   public void close() {
-    scheduler.shutdownNow();
+    task.cancel();
   }
 }

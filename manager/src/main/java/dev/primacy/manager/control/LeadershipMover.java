@@ -11,14 +11,13 @@ import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
+import dev.primacy.os.BackgroundTask;
+import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -43,9 +42,7 @@ public final class LeadershipMover implements AutoCloseable {
   private final ReplicatedLog<?, ?, ?> log;
   private final Supplier<SortedMap<ClusterId, Snapshot>> snapshots;
   private final Supplier<MonoTime> now;
-  private final ScheduledExecutorService scheduler =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("lead-placement").daemon().factory());
+  private final BackgroundTask task = BackgroundTask.named("lead-placement");
 
   // Only the clock's thread uses these.
   private long term = -1;
@@ -69,9 +66,8 @@ public final class LeadershipMover implements AutoCloseable {
    * @param fatal ends the process, with the reason
    */
   public void start(Consumer<String> fatal) {
-    var _ =
-        scheduler.scheduleWithFixedDelay(
-            () -> tick(fatal), EVERY_SECONDS, EVERY_SECONDS, TimeUnit.SECONDS);
+    task.repeat(
+        Duration.ofSeconds(EVERY_SECONDS), Duration.ofSeconds(EVERY_SECONDS), () -> tick(fatal));
   }
 
   private void tick(Consumer<String> fatal) {
@@ -139,6 +135,6 @@ public final class LeadershipMover implements AutoCloseable {
 
   @Override
   public void close() {
-    scheduler.shutdownNow();
+    task.cancel();
   }
 }

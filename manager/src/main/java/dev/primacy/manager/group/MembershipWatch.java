@@ -3,10 +3,9 @@ package dev.primacy.manager.group;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.os.BackgroundTask;
+import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,9 +27,7 @@ public final class MembershipWatch implements AutoCloseable {
       new GroupEvents(
           line -> LOGGER.atLevel(line.isWarning() ? Level.WARN : Level.INFO).log(line.text()));
   private final Consumer<String> outdated;
-  private final ScheduledExecutorService scheduler =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("membership").daemon().factory());
+  private final BackgroundTask task = BackgroundTask.named("membership");
 
   /**
    * @param outdated receives the reason when this manager is no longer a member
@@ -42,9 +39,7 @@ public final class MembershipWatch implements AutoCloseable {
   }
 
   public void start() {
-    var _ =
-        scheduler.scheduleWithFixedDelay(
-            this::check, EVERY_SECONDS, EVERY_SECONDS, TimeUnit.SECONDS);
+    task.repeat(Duration.ofSeconds(EVERY_SECONDS), Duration.ofSeconds(EVERY_SECONDS), this::check);
   }
 
   private void check() {
@@ -64,6 +59,6 @@ public final class MembershipWatch implements AutoCloseable {
 
   @Override
   public void close() {
-    scheduler.shutdownNow();
+    task.cancel();
   }
 }

@@ -7,15 +7,14 @@ import dev.primacy.api.v1.ResumeRequest;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.WallClock;
 import dev.primacy.wire.PauseMapper;
 import io.grpc.StatusRuntimeException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -31,9 +30,7 @@ public final class PauseExpiry implements AutoCloseable {
   private final ReplicatedClusters clusters;
   private final Supplier<LogStatus> group;
   private final Consumer<RequestRecord> history;
-  private final ScheduledExecutorService scheduler =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("pause-expiry").daemon().factory());
+  private final BackgroundTask task = BackgroundTask.named("pause-expiry");
   // For each cluster and node, the last pause that was logged as overdue.
   private final Map<String, Pause> warned = new TreeMap<>();
 
@@ -46,7 +43,7 @@ public final class PauseExpiry implements AutoCloseable {
 
   /** Starts the regular checks. A bug ends the process through {@code fatal}. */
   public void start(Consumer<String> fatal) {
-    var _ = scheduler.scheduleWithFixedDelay(() -> check(fatal), 1, 1, TimeUnit.SECONDS);
+    task.repeat(Duration.ofSeconds(1), Duration.ofSeconds(1), () -> check(fatal));
   }
 
   private void check(Consumer<String> fatal) {
@@ -96,6 +93,6 @@ public final class PauseExpiry implements AutoCloseable {
 
   @Override
   public void close() {
-    scheduler.shutdownNow();
+    task.cancel();
   }
 }

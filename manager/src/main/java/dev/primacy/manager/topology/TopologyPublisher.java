@@ -20,19 +20,18 @@ import dev.primacy.manager.config.OtherManagers;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.manager.control.UnknownClusterRefusal;
 import dev.primacy.manager.rpc.CallerCheck;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.wire.TopologyMapper;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -66,9 +65,7 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
   private final int maxSubscribers;
   private final Semaphore permits;
   // Ratis may be slow to tell its status, and the sender must not wait for it.
-  private final ScheduledExecutorService heartbeats =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("topology").daemon().factory());
+  private final BackgroundTask heartbeats = BackgroundTask.named("topology");
 
   /**
    * @param awaitNetwork waits until the network threads have caught up
@@ -85,9 +82,8 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
     this.maxSubscribers = maxSubscribers;
     permits = new Semaphore(maxSubscribers);
     sender = new TopologySender(offered::get, awaitNetwork);
-    var _ =
-        heartbeats.scheduleWithFixedDelay(
-            this::beat, HEARTBEAT_MILLIS, HEARTBEAT_MILLIS, TimeUnit.MILLISECONDS);
+    heartbeats.repeat(
+        Duration.ofMillis(HEARTBEAT_MILLIS), Duration.ofMillis(HEARTBEAT_MILLIS), this::beat);
   }
 
   /** Takes the newest state of a cluster. */
@@ -190,7 +186,7 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
 
   @Override
   public void close() {
-    heartbeats.shutdownNow();
+    heartbeats.cancel();
     sender.close();
   }
 

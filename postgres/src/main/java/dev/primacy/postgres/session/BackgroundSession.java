@@ -1,5 +1,6 @@
 package dev.primacy.postgres.session;
 
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -39,7 +40,7 @@ public final class BackgroundSession implements AutoCloseable {
         throw e;
       }
     }
-    Thread.ofVirtual().name(name).start(() -> begun.run(times.patience(), login, work));
+    TaskSupervisor.spawn(name, () -> begun.run(times.patience(), login, work));
     return begun;
   }
 

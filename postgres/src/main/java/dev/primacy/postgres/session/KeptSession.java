@@ -1,5 +1,6 @@
 package dev.primacy.postgres.session;
 
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -72,9 +73,7 @@ public final class KeptSession implements AutoCloseable {
   public void onFailure(SQLException trouble) {
     if (slowLogin == null && SuperuserSession.isTimeout(trouble)) {
       closeSession();
-      slowLogin =
-          CompletableFuture.supplyAsync(
-              this::openPatiently, Thread.ofVirtual().name("slow-login")::start);
+      slowLogin = TaskSupervisor.supplyAsync("slow-login", this::openPatiently);
     }
   }
 

@@ -29,6 +29,8 @@ final class ArchitectureTest {
         ModuleArrows.rules().stream(),
         Stream.of(
             WallClocks.rule(),
+            ThreadRules.agentStartsNoThread(),
+            ThreadRules.everyScheduleIsSupervised(),
             noClasses()
                 .that()
                 .doNotBelongToAnyOf(ProgramRunner.class)

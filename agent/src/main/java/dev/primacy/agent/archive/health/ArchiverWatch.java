@@ -2,10 +2,11 @@ package dev.primacy.agent.archive.health;
 
 import dev.primacy.api.v1.Archiver;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.os.WallClock;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.process.BackgroundTask;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.KeptSession;
 import java.io.IOException;
@@ -123,6 +124,7 @@ public final class ArchiverWatch implements AutoCloseable {
   public void close() {
     closed = true;
     trial.close();
-    Thread.startVirtualThread(this::closeSession); // a check may wait for a server that hangs
+    TaskSupervisor.spawn(
+        "close-sessions", this::closeSession); // a check may wait for a server that hangs
   }
 }

@@ -1,0 +1,55 @@
+package dev.primacy.agent;
+
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.metrics.AgentMetric;
+import dev.primacy.metrics.GaugeReadings;
+import dev.primacy.os.BackgroundTask;
+import dev.primacy.os.TaskSupervisor;
+import dev.primacy.postgres.Findings;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Reports the agent's background tasks as findings and metrics. */
+final class TaskReport {
+
+  private final TaskSupervisor tasks;
+  private final Findings findings = new Findings();
+
+  TaskReport(TaskSupervisor tasks) {
+    this.tasks = tasks;
+  }
+
+  /** Returns a finding for each task that keeps failing, and logs the changes. */
+  List<ServerFinding> findings(long nowNanos) {
+    findings.publish(
+        "its background tasks",
+        tasks.statuses(nowNanos).stream()
+            .filter(BackgroundTask.Status::keepsFailing)
+            .map(TaskReport::toFinding)
+            .toList());
+    return findings.all();
+  }
+
+  private static ServerFinding toFinding(BackgroundTask.Status task) {
+    return Findings.problem(
+        ServerFindingKind.SERVER_FINDING_KIND_TASK_FAILS,
+        task.name(),
+        "the agent's task %s keeps failing (%s), so its work is not done; the agent keeps trying; see: journalctl -u primacy-agent"
+            .formatted(task.name(), task.cause().lines().findFirst().orElse("")));
+  }
+
+  void setGauges(GaugeReadings page) {
+    Map<String, Integer> failures = new TreeMap<>();
+    Map<String, Long> seconds = new TreeMap<>();
+    for (BackgroundTask.Status task : tasks.statuses(System.nanoTime())) {
+      failures.merge(task.name(), task.failures(), Math::max);
+      seconds.merge(task.name(), task.running().toSeconds(), Math::max);
+    }
+    failures.values().removeIf(count -> count == 0);
+    seconds.values().removeIf(count -> count <= 0);
+    failures.forEach((name, count) -> page.set(AgentMetric.TASK_FAILURES, (long) count, name));
+    seconds.forEach((name, count) -> page.set(AgentMetric.TASK_RUNNING, count, name));
+  }
+}
