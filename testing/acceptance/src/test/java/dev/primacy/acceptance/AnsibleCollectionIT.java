@@ -23,16 +23,60 @@ class AnsibleCollectionIT {
 
   @Test
   void satisfiesTheLinter(@TempDir Path directory) throws IOException, InterruptedException {
+    String _ = run(directory, "ansible-lint", "--offline", "--nocolor", "--profile", "production");
+  }
+
+  /** Otherwise a dry run during an election says that it would create the cluster. */
+  @Test
+  void aDryRunWaitsForTheManagersOfAnExistingCluster(@TempDir Path directory)
+      throws IOException, InterruptedException {
+    Files.createFile(directory.resolve("orders.applied.yaml"));
+    Files.writeString(
+        directory.resolve("status"),
+        """
+        mkdir "$0.asked" && role=FOLLOWER || role=LEADER
+        echo '{"managers": [{"role": "MANAGER_ROLE_'$role'"}], "clusters": [{"name": "orders"}]}'
+        """);
+    Path hosts =
+        Files.writeString(
+            directory.resolve("hosts"), "[primacy_managers]\npg1\n[primacy_nodes]\npg1\n");
+    Path playbook =
+        Files.writeString(
+            directory.resolve("ask.yml"),
+            """
+            - hosts: all
+              gather_facts: false
+              vars:
+                primacy_cluster: orders
+                primacy_awaited: the managers
+                primacy_certificates: "{{ playbook_dir }}"
+                primacy_command: sh {{ playbook_dir }}/status
+              tasks:
+                - import_role: {name: primacy.postgresql.host, tasks_from: status}
+                - debug: {var: primacy_status_of_cluster}
+            """);
+    assertThat(
+            run(
+                directory,
+                "ansible-playbook",
+                "--check",
+                "-i",
+                hosts.toString(),
+                playbook.toString()))
+        .contains("\"name\": \"orders\"");
+  }
+
+  private static String run(Path directory, String... command)
+      throws IOException, InterruptedException {
     ProcessBuilder builder =
-        new ProcessBuilder("ansible-lint", "--offline", "--nocolor", "--profile", "production")
-            .directory(COLLECTION.toFile())
-            .redirectErrorStream(true);
+        new ProcessBuilder(command).directory(COLLECTION.toFile()).redirectErrorStream(true);
     Path parent = Files.createDirectories(directory.resolve("ansible_collections/primacy"));
     Files.createSymbolicLink(parent.resolve("postgresql"), COLLECTION.toRealPath());
     builder.environment().put("ANSIBLE_COLLECTIONS_PATH", directory.toString());
-    Process linter = builder.start();
-    String output = new String(linter.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(linter.waitFor()).as(output).isZero();
+    Process process = builder.start();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as(output).isZero();
+    return output;
   }
 
   @Test
