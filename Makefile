@@ -5,7 +5,7 @@ MVN ?= mvn -B
 ONE  = -Dsurefire.failIfNoSpecifiedTests=false -Dmaven.test.redirectTestOutputToFile=false
 
 .DEFAULT_GOAL := help
-.PHONY: help test verify full it packages simulate fuzz approve format check demo
+.PHONY: help test verify full nightly it packages simulate fuzz approve format check demo
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "  %-10s%s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -16,8 +16,11 @@ test: ## unit tests and the simulator
 verify: ## the same, and real failovers on PostgreSQL
 	$(MVN) verify
 
-full: ## all checks and tests; needs root and the tools of .ci/tools
+full: ## all checks, and a real test of each feature; needs root and the tools of .ci/tools
 	$(MVN) clean verify -Pfull
+
+nightly: ## the same, and the long variants
+	$(MVN) clean verify -Pfull,nightly
 
 it: ## one integration test (IN=agent TEST=StandbyPromoterIT)
 	$(MVN) -pl $(IN) -am verify -Dtest=none $(ONE) -Dit.test='$(TEST)' -Dit.tags='(any() | none())' \

@@ -386,14 +386,14 @@
 
   <profiles>
     <profile>
-      <!-- The second level of tests: the format, the linters, all seeds, every *IT, and the packages. -->
+      <!-- The second level of tests: the format, the linters, the packages, and every *IT without the tag nightly. -->
       <id>full</id>
       <modules>
         <module>packages</module>
         <module>testing/acceptance</module>
       </modules>
       <properties>
-        <it.tags>(any() | none())</it.tags>
+        <it.tags>!nightly</it.tags>
         <test.totalsOnly>false</test.totalsOnly>
         <!-- check, apply or skip -->
         <format>check</format>
@@ -477,6 +477,13 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- The third level, as -Pfull,nightly: also the long variants, and more seeds. -->
+      <id>nightly</id>
+      <properties>
+        <it.tags>(any() | none())</it.tags>
+      </properties>
     </profile>
     <profile>
       <!-- For `mvn -pl packages -am package -DskipTests`. -->

@@ -4,18 +4,20 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   full:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: ${{ github.event_name == 'schedule' && 150 || 60 }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -40,7 +42,7 @@ jobs:
             --volume "$JAVA_HOME:/usr/lib/jvm/temurin-25:ro" \
             --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" \
             --volume "$PWD:/src" --workdir /src --env LANG=C.UTF-8 \
-            debian:12 .ci/run
+            debian:12 .ci/run ${{ github.event_name == 'schedule' && '-Pnightly' || '' }}
 
       - name: Keep the test reports
         if: failure()

@@ -116,7 +116,7 @@
                   <goal>verify</goal>
                 </goals>
                 <configuration>
-                  <groups>shared-cluster</groups>
+                  <groups>shared-cluster &amp; ${it.tags}</groups>
                   <summaryFile>${project.build.directory}/failsafe-reports/shared-cluster.xml</summaryFile>
                 </configuration>
               </execution>
@@ -127,7 +127,7 @@
                   <goal>verify</goal>
                 </goals>
                 <configuration>
-                  <groups>shared-hosts</groups>
+                  <groups>shared-hosts &amp; ${it.tags}</groups>
                   <summaryFile>${project.build.directory}/failsafe-reports/shared-hosts.xml</summaryFile>
                 </configuration>
               </execution>

@@ -31,7 +31,7 @@
   </dependencies>
   <profiles>
     <profile>
-      <id>full</id>
+      <id>nightly</id>
       <build>
         <plugins>
           <plugin>

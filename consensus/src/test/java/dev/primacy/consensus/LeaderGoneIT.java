@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ final class LeaderGoneIT {
   private static final long HALF_MILLIS = TIMEOUT.toMillis() / 2;
 
   @Test
+  @Tag("nightly")
   void aSurvivorLeadsBeforeAnyTimeoutCouldPass() throws IOException {
     List<Long> millis = new ArrayList<>();
     try (ProcessGroup group = ProcessGroup.of(directory, 3, TIMEOUT)) {
@@ -49,6 +51,7 @@ final class LeaderGoneIT {
   }
 
   @Test
+  @Tag("nightly")
   void aGroupOfFiveThatLosesItsLeaderAndTheNextInLineGoesOnAtOnce() throws IOException {
     try (ProcessGroup group = ProcessGroup.of(directory, 5, TIMEOUT)) {
       String leader = group.leader();

@@ -42,6 +42,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -58,6 +59,7 @@ class TakeOverIT {
       """;
 
   @Test
+  @Tag("basic")
   void standbysMoveToNewSlotsWithoutARestartAndCanBePromoted() throws Exception {
     try (TestCluster cluster = new TestCluster()) {
       TestServer a =

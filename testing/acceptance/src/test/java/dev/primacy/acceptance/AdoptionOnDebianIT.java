@@ -15,6 +15,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
@@ -105,6 +106,7 @@ class AdoptionOnDebianIT extends OnFreshHosts {
 
   @Test
   @Order(3)
+  @Tag("nightly")
   void laterRunsChangeNothing() throws IOException, InterruptedException {
     assertThat(shell(PLAYBOOK + "adopt -e primacy_adopt=true --limit pg3"))
         .matches(NOTHING_CHANGED);
@@ -160,19 +162,10 @@ class AdoptionOnDebianIT extends OnFreshHosts {
 
   @Test
   @Order(10)
+  @Tag("nightly")
   void aFailedCheckOfAnUpgradeLeavesTheOldClusterRunning()
       throws IOException, InterruptedException {
-    String _ = onEachHost("ln -s " + DebianHosts.NEWEST_POSTGRESQL + " /usr/lib/postgresql/18");
-    Files.writeString(
-        Files.createDirectories(directory.resolve("group_vars")).resolve("primacy_nodes.yml"),
-        """
-        primacy_postgresql_version: 18
-        primacy_data_dir: %s
-        primacy_postgres:
-          config_file: /etc/postgresql/18/main/postgresql.conf
-          hba_file: /etc/postgresql/18/main/pg_hba.conf
-        """
-            .formatted(NEW_DATA));
+    prepareNewVersion();
     String postmasters = onEachHost(PID);
     String file = "/etc/postgresql/15/main/conf.d/old.conf";
     String _ = shell("ssh pg2 'echo vacuum_defer_cleanup_age = 0 >%s'".formatted(file));
@@ -186,8 +179,8 @@ class AdoptionOnDebianIT extends OnFreshHosts {
 
   @Test
   @Order(11)
-  void goesBackWhenPgUpgradeFailsAndThenUpgradesWithoutLosingARow()
-      throws IOException, InterruptedException, SQLException {
+  @Tag("nightly")
+  void goesBackWhenPgUpgradeFails() throws IOException, InterruptedException, SQLException {
     String primary = awaitSteady();
     try (ChaosWriter writer = startWriter(SHOP)) {
       // No check finds that the new version lacks this column.
@@ -197,7 +190,16 @@ class AdoptionOnDebianIT extends OnFreshHosts {
           .contains("checkpoints_timed", "Writes stopped for", "The old cluster runs");
       assertThat(writer.awaitMore(1, TIMEOUT)).isTrue();
       String _ = shell("ssh %s '%s'".formatted(primary, psql("drop view old")));
+      assertNothingLost(writer);
+    }
+  }
 
+  @Test
+  @Order(12)
+  void upgradesWithoutLosingARow() throws IOException, InterruptedException, SQLException {
+    prepareNewVersion();
+    String _ = awaitSteady();
+    try (ChaosWriter writer = startWriter(SHOP)) {
       assertThat(shell(majorUpgrade()))
           .contains("The last way back is", "Writes stopped for", "had no standby for");
       assertThat(writer.awaitMore(1, TIMEOUT)).isTrue();
@@ -212,7 +214,8 @@ class AdoptionOnDebianIT extends OnFreshHosts {
   }
 
   @Test
-  @Order(12)
+  @Order(13)
+  @Tag("nightly")
   void siteTakesOnlyTheNewVersion() throws IOException, InterruptedException {
     assertThat(shell(PLAYBOOK + "site --limit pg2")).matches(NOTHING_CHANGED);
     String old = " -e primacy_postgresql_version=15 -e primacy_data_dir=" + DATA;
@@ -221,7 +224,7 @@ class AdoptionOnDebianIT extends OnFreshHosts {
   }
 
   @Test
-  @Order(13)
+  @Order(14)
   void failsOverOnTheNewVersionWithoutTheOldData()
       throws IOException, InterruptedException, SQLException {
     String _ = onEachHost("/var/lib/primacy/major-upgrade/delete-old-version");
@@ -233,6 +236,20 @@ class AdoptionOnDebianIT extends OnFreshHosts {
       assertThat(awaitSteady()).isNotEqualTo(primary);
       assertNothingLost(writer);
     }
+  }
+
+  private static void prepareNewVersion() throws IOException, InterruptedException {
+    String _ = onEachHost("ln -sfn " + DebianHosts.NEWEST_POSTGRESQL + " /usr/lib/postgresql/18");
+    Files.writeString(
+        Files.createDirectories(directory.resolve("group_vars")).resolve("primacy_nodes.yml"),
+        """
+        primacy_postgresql_version: 18
+        primacy_data_dir: %s
+        primacy_postgres:
+          config_file: /etc/postgresql/18/main/postgresql.conf
+          hba_file: /etc/postgresql/18/main/pg_hba.conf
+        """
+            .formatted(NEW_DATA));
   }
 
   private static String majorUpgrade() throws IOException {

@@ -16,13 +16,18 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 
 /**
  * Runs the commands of docs/guides/ansible.md on three fresh hosts, while an application writes.
  */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class AnsibleIT extends OnFreshHosts {
 
   private static final String VIRTUAL_IP = DebianHosts.address("pg90");
@@ -32,12 +37,18 @@ class AnsibleIT extends OnFreshHosts {
       "PGUSER=app PGDATABASE=shop PGSSLMODE=verify-full PGSSLROOTCERT=/etc/primacy/tls/roots.pem";
   private static final String REPOSITORY_SECRET = "secret-of-the-repository";
 
-  @Test
-  void installsUpgradesAndRemovesAndAddsAHostWithoutLosingARow()
-      throws IOException, InterruptedException, SQLException {
+  // The blocks of commands in the guide.
+  private static final int INSTALL = 1;
+  private static final int STATUS = 2;
+  private static final int DRY_RUN = 3;
+  private static final int UPGRADE = 4;
+  private static final int REMOVE_HOST = 5;
+  private static final int ADD_HOST = 6;
+  private static final int SHOW_VARIABLES = 7;
+
+  @BeforeAll
+  static void writeVariables() throws IOException, InterruptedException {
     Files.createSymbolicLink(directory.resolve("ansible"), Path.of("../../ansible").toRealPath());
-    Iterator<String> blocks = commands(Path.of("../../docs/guides/ansible.md")).listIterator(1);
-    String install = blocks.next();
     // HAProxy checks pg1 without TLS, and the others with it.
     String _ =
         shell(
@@ -55,18 +66,29 @@ class AnsibleIT extends OnFreshHosts {
             ssh pg1 chown postgres: %2$s
             """
                 .formatted(VIRTUAL_IP, DebianHosts.SHARED, REPOSITORY_SECRET));
-    assertThat(shell(install.strip() + " --check --diff" + ONE_HOST))
-        .as("a dry run on fresh hosts")
+  }
+
+  @Test
+  @Order(1)
+  @Tag("nightly")
+  void aDryRunOnFreshHostsChangesNothing() throws IOException, InterruptedException {
+    assertThat(shell(readGuide(INSTALL) + " --check --diff" + ONE_HOST))
         .contains("+  cluster: orders");
     String _ = shell("test ! -e primacy-tls && ssh pg1 test ! -e /etc/primacy");
-    String installed = shell(install.strip() + " --diff -v");
-    String password = Files.readString(directory.resolve("app.password")).strip();
+  }
+
+  @Test
+  @Order(2)
+  void installsAndSwitchesOverWithoutAClientError() throws IOException, InterruptedException {
+    String installed = shell(readGuide(INSTALL) + " --diff -v");
+    String password = readPassword();
     assertThat(installed)
         .contains("psql 'host=pg1,pg2 port=6432 dbname=shop user=app'")
         .doesNotContain(
             "Unable to find", "RETRYING", password, REPOSITORY_SECRET, "SCRAM-SHA-256$");
     String _ = shell("primacy check --poolers 3");
-    assertThat(shell(blocks.next())).contains("certificates: the first one expires in 364 days");
+    assertThat(shell(readGuide(STATUS)))
+        .contains("certificates: the first one expires in 364 days");
     assertThat(shell("ssh pg1 stat -c %a /etc/pgbackrest.conf")).isEqualTo("640\n");
     assertThat(shell("ssh pg2 sudo -iu postgres pgbackrest info")).contains("full backup:");
     String primary = awaitSteady();
@@ -94,26 +116,33 @@ class AnsibleIT extends OnFreshHosts {
         .isEqualTo("t\nt");
     String _ = shell("ssh %s test -e /var/lib/postgresql/role-changed".formatted(primary));
     assertPoolersLeadTo(primary);
-    ConnectionString database = onAllNodes("shop", password);
-    ConnectionString byVirtualIp =
-        new ConnectionString(
-            List.of(new Address(VIRTUAL_IP, 5432)),
-            database.user(),
-            database.database(),
-            database.password());
-    try (ChaosWriter writer = startPatientWriter(byVirtualIp)) {
-      String dryRun = blocks.next().strip() + ONE_HOST;
-      keepsWhatAnOperatorHasSet(dryRun);
-      String mistake = "-e '{primacy_parameters: {work_mm: 8MB}}'";
-      assertThat(shell("! " + dryRun.replace("--check --diff", mistake)))
-          .contains("did you mean work_mem?");
-      String _ = shell("ssh pg1 '! grep work_mm /etc/primacy/primacy.yaml'");
+  }
 
+  @Test
+  @Order(3)
+  @Tag("nightly")
+  void aLaterRunAppliesNoConflictAndNoMistake() throws IOException, InterruptedException {
+    String dryRun = readGuide(DRY_RUN) + ONE_HOST;
+    keepsWhatAnOperatorHasSet(dryRun);
+    String mistake = "-e '{primacy_parameters: {work_mm: 8MB}}'";
+    assertThat(shell("! " + dryRun.replace("--check --diff", mistake)))
+        .contains("did you mean work_mem?");
+    String _ = shell("ssh pg1 '! grep work_mm /etc/primacy/primacy.yaml'");
+    String _ = shell("primacy config unset parameters.work_mem");
+  }
+
+  @Test
+  @Order(4)
+  void upgradesWithoutStoppingWrites() throws IOException, InterruptedException, SQLException {
+    String primary = awaitSteady();
+    var byVirtualIp =
+        new ConnectionString(List.of(new Address(VIRTUAL_IP, 5432)), "app", "shop", readPassword());
+    try (ChaosWriter writer = startPatientWriter(byVirtualIp)) {
       String postmaster = postmaster(primary);
       String adapter = "ssh pg3 systemctl show --property MainPID primacy-pooler@haproxy";
       String oldAdapter = shell(adapter);
       changePackage();
-      System.out.println(shell(blocks.next()));
+      System.out.println(shell(readGuide(UPGRADE)));
       assertThat(shell(adapter)).as("an upgrade restarts the adapters").isNotEqualTo(oldAdapter);
       String _ = shell("primacy check --poolers 3");
       assertThat(postmaster(primary)).as("an upgrade restarts no PostgreSQL").isEqualTo(postmaster);
@@ -121,7 +150,13 @@ class AnsibleIT extends OnFreshHosts {
       assertThat(writer.gaps()).as("an upgrade stops no writes").isEmpty();
       assertNothingLost(writer);
     }
-    try (ChaosWriter writer = startWriter(database)) {
+  }
+
+  @Test
+  @Order(5)
+  void failsOverAndRemovesAHost() throws IOException, InterruptedException, SQLException {
+    String primary = awaitSteady();
+    try (ChaosWriter writer = startWriter(onAllNodes("shop", readPassword()))) {
       String _ =
           shell(
               "ssh %s kill -KILL %s"
@@ -133,12 +168,28 @@ class AnsibleIT extends OnFreshHosts {
       assertTimerActsOn(promoted, "verify");
       assertTimerActsOn(promoted, "diff");
 
-      System.out.println(shell(blocks.next()));
+      System.out.println(shell(readGuide(REMOVE_HOST)));
       String _ = shell("ssh root@pg3 '! pgrep postgres && test ! -e /etc/primacy/operator'");
       assertThat(shell("primacy status")).doesNotContain("pg3:5432", "pg3:7400");
       assertThat(shell("ssh pg3 systemctl list-timers --all")).doesNotContain("primacy-backup");
-      String add = blocks.next();
-      refusesAHostWithItsOwnRepository(add);
+      assertNothingLost(writer);
+    }
+  }
+
+  @Test
+  @Order(6)
+  @Tag("nightly")
+  void refusesAHostWithItsOwnRepository() throws IOException, InterruptedException {
+    String _ = shell("ssh pg3 mount -t tmpfs tmpfs " + DebianHosts.SHARED);
+    assertThat(shell("! " + readGuide(ADD_HOST) + " --check --limit pg2,pg3"))
+        .contains("is not shared: the stanza orders is visible on pg2, but not on pg3");
+    String _ = shell("ssh pg3 umount " + DebianHosts.SHARED);
+  }
+
+  @Test
+  @Order(7)
+  void addsAHost() throws IOException, InterruptedException, SQLException {
+    try (ChaosWriter writer = startWriter(onAllNodes("shop", readPassword()))) {
       // The same run also has to renew a certificate of pg1, to change a setting of pg2 and one of
       // the cluster, to add a database, and to spare the client file of other managers.
       String _ =
@@ -146,12 +197,11 @@ class AnsibleIT extends OnFreshHosts {
               """
               primacy cert issue agent orders/pg1 --host pg1 --days 50
               scp primacy-tls/agent-orders.pg1.pem pg1:/etc/primacy/tls/
-              primacy config unset parameters.work_mem
               sed -i 's/shared_buffers: 256MB/&\\n        temp_buffers: 9MB/; s/owner: app/&\\n      - name: stock/' hosts.yml
               echo 'managers: [other:7400]' >other.yaml
               echo 'primacy_parameters: {shared_buffers: 256MB, work_mem: 7MB}' >host_vars/pg2.yml
               """);
-      assertThat(shell("PRIMACY_CLIENT_FILE=$PWD/other.yaml " + add))
+      assertThat(shell("PRIMACY_CLIENT_FILE=$PWD/other.yaml " + readGuide(ADD_HOST)))
           .contains("create database", "export PRIMACY_CLIENT_FILE=");
       assertThat(directory.resolve("other.yaml")).hasContent("managers: [other:7400]");
       assertThat(query(awaitSteady(), "show temp_buffers")).isEqualTo("9MB");
@@ -162,14 +212,18 @@ class AnsibleIT extends OnFreshHosts {
       assertThat(query("pg2", "show work_mem")).isEqualTo("7MB");
       assertThat(shell("primacy status")).contains("pg3:5432", "pg3:7400");
       String _ = shell("ssh pg3 systemctl is-active primacy-backup-full.timer");
-      // One host with each kind of pooler.
-      assertThat(shell(add.strip() + " --limit pg2,pg3"))
-          .as("a second run")
-          .matches(NOTHING_CHANGED);
-      assertThat(shell(blocks.next())).contains("primacy_parameters");
-      System.out.println("pauses: " + writer.gaps());
+      System.out.println("gaps: " + writer.gaps());
       assertNothingLost(writer);
     }
+  }
+
+  @Test
+  @Order(8)
+  @Tag("nightly")
+  void aSecondRunChangesNothing() throws IOException, InterruptedException {
+    // One host with each kind of pooler.
+    assertThat(shell(readGuide(ADD_HOST) + " --limit pg2,pg3")).matches(NOTHING_CHANGED);
+    assertThat(shell(readGuide(SHOW_VARIABLES))).contains("primacy_parameters");
   }
 
   /** Returns the new primary. pgbench fails at its first error, and runs until its alarm. */
@@ -236,12 +290,12 @@ class AnsibleIT extends OnFreshHosts {
     return ((HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY)).getResponseCode();
   }
 
-  private static void refusesAHostWithItsOwnRepository(String playbook)
-      throws IOException, InterruptedException {
-    String _ = shell("ssh pg3 mount -t tmpfs tmpfs " + DebianHosts.SHARED);
-    assertThat(shell("! " + playbook.strip() + " --check --limit pg2,pg3"))
-        .contains("is not shared: the stanza orders is visible on pg2, but not on pg3");
-    String _ = shell("ssh pg3 umount " + DebianHosts.SHARED);
+  private static String readGuide(int block) throws IOException {
+    return commands(Path.of("../../docs/guides/ansible.md")).get(block).strip();
+  }
+
+  private static String readPassword() throws IOException {
+    return Files.readString(directory.resolve("app.password")).strip();
   }
 
   /** Does on all hosts what their timers do, and expects that only the primary's host acts. */

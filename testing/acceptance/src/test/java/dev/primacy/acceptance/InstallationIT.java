@@ -15,12 +15,14 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Runs the commands of docs/guides/installation.md on three fresh hosts, and then breaks the
  * cluster.
  */
+@Tag("nightly")
 class InstallationIT extends OnFreshHosts {
   private static final Path PACKAGE = Path.of("../../packages/target/primacy.deb");
 

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests a healthy cluster on a machine without an idle core. */
 @Tag(RealCluster.SHARING_HOSTS)
+@Tag("nightly")
 class BusyCoresIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;

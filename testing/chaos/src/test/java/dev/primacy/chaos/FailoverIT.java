@@ -27,7 +27,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Tests failovers of one cluster of real processes. A client writes numbered rows during every
  * fault. In the end, the primary must hold every row that was acknowledged.
  */
-@Tag("basic")
 @Tag(RealCluster.SHARING)
 class FailoverIT {
 
@@ -51,6 +50,7 @@ class FailoverIT {
   }
 
   @Test
+  @Tag("basic")
   void aCrashedPrimaryIsReplacedByOneOfItsStandbys() throws InterruptedException {
     NodeId old = cluster.primary();
     long epoch = CLUSTER.epoch();
@@ -91,6 +91,7 @@ class FailoverIT {
   }
 
   @Test
+  @Tag("basic")
   void theNextLeaderFinishesWhenOneDiesTogetherWithThePrimary() throws InterruptedException {
     NodeId old = cluster.primary();
     ManagerId leader = LocalCluster.leader(cluster.status().orElseThrow()).orElseThrow();
@@ -114,6 +115,7 @@ class FailoverIT {
   }
 
   @Test
+  @Tag("basic")
   void aFrozenPrimaryIsReplacedAndAcknowledgesNothingWhenItThaws() throws SQLException {
     writer.close();
     writer = CLUSTER.startWriter(); // a patient one would wait ten seconds for the frozen server

@@ -192,6 +192,7 @@ class HostFileIT {
 
   /** The standbys stop to replay then, until their agents restart them. */
   @Test
+  @Tag("nightly")
   void aFailoverWorksAlthoughOnlyThePrimaryAllowsMoreConnections() {
     NodeId primary = cluster.primary();
     var _ = cluster.server(primary).sql("alter system set max_connections = 90");

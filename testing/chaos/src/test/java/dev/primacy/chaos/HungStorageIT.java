@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -44,12 +45,14 @@ class HungStorageIT {
   }
 
   @Test
+  @Tag("nightly")
   void soIsOneWhoseAgentCannotWriteEither() {
     assertReplaced(DISKS::hangAgentToo);
   }
 
   /** The manager goes on sending heartbeats, so only it can notice that it decides nothing. */
   @Test
+  @Tag("nightly")
   void aLeadingManagerWhoseDiskHangsDoesNotHoldUpAFailover() {
     ManagerId leader = LocalCluster.leader(CLUSTER.cluster().status().orElseThrow()).orElseThrow();
     NodeId old = CLUSTER.primary();

@@ -61,6 +61,7 @@ class LateVolumeIT {
    * Without their state files, the agents are evidence for no commit, so no node could be primary.
    */
   @Test
+  @Tag("nightly")
   void afterAPowerCutOfAllHostsEveryAgentFindsItsStateFile() throws IOException {
     List<PlannedNode> nodes = cluster.plan().nodes();
     long epoch = CLUSTER.epoch();

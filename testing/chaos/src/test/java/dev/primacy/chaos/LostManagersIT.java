@@ -51,6 +51,7 @@ class LostManagersIT {
   }
 
   @Test
+  @Tag("nightly")
   void aLostFollowerIsReplacedTwiceInARow() throws IOException {
     ManagerId leader = leader();
     ManagerId lost = managers.stream().filter(m -> !m.equals(leader)).findFirst().orElseThrow();
@@ -94,6 +95,7 @@ class LostManagersIT {
   }
 
   @Test
+  @Tag("nightly")
   void whereAllAreLostTheyBeginNothingByThemselves() throws IOException {
     String nearlyTooLong = "x".repeat(ConfigurationEdit.LARGEST_BYTES - 1000);
     run("config", "set", "parameters.app.text=" + nearlyTooLong);
@@ -112,6 +114,7 @@ class LostManagersIT {
   }
 
   @Test
+  @Tag("nightly")
   void aPauseIsRecoveredToo() throws IOException {
     run("pause");
     lose(managers.toArray(ManagerId[]::new));
@@ -125,6 +128,7 @@ class LostManagersIT {
 
   /** Their directories were on a disk that comes back when others have long taken over. */
   @Test
+  @Tag("nightly")
   void managersThatComeBackLaterAreRefused() throws IOException {
     managers.forEach(cluster::killManager);
     for (ManagerId manager : managers) {

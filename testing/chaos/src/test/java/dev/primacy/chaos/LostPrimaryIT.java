@@ -105,6 +105,7 @@ class LostPrimaryIT {
 
   /** The WAL of the standbys then ends somewhere inside a record. */
   @RepeatedTest(2)
+  @Tag("nightly")
   void silentInTheMiddleOfABulkLoadItIsReplaced() {
     ChaosCluster cluster = CLUSTER.cluster();
     NodeId old = cluster.primary();

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Managers are added and removed by one command each while a writer runs. No configuration file of
  * the first managers, the agents or the client is changed.
  */
+@Tag("nightly")
 class MovedManagersIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.of(3);

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * refusal. {@link LostPrimaryIT} cuts a running host off in both directions.
  */
 @Tag(RealCluster.SHARING_HOSTS)
+@Tag("nightly")
 class NetworksIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;

@@ -77,6 +77,7 @@ class PauseIT {
   }
 
   @Test
+  @Tag("basic")
   void commitsThatOnlyAStoppedPrimaryHoldsSurvive() {
     run(0, "pause");
     pgCtl(standby, "stop");

@@ -173,6 +173,7 @@ class PgBouncerIT {
 
   /** A PgBouncer that was in use before Primacy has such a line, with the right address. */
   @Test
+  @Tag("nightly")
   void aLineThatOverridesTheFileIsReportedBeforeThePrimaryChanges()
       throws IOException, SQLException {
     Path main = directory.resolve("pgbouncer.ini");

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +37,7 @@ class PlaygroundIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"pg", "pg/program/primacy", "pg/m3/log"})
+  @Tag("nightly")
   void stoppedWhileItBeginsItLeavesNothing(String assoon) {
     try (Run.Started playground = Run.start(home, "playground", "--dir", home + "/pg")) {
       await()

@@ -40,6 +40,7 @@ class RemovedWalIT {
 
   /** No commit is possible before one of them has been cloned. */
   @Test
+  @Tag("nightly")
   void soAreAllStandbysTogether() throws SQLException {
     ChaosCluster cluster = CLUSTER.cluster();
     ChaosWriter writer = CLUSTER.startWriter();
@@ -53,6 +54,7 @@ class RemovedWalIT {
 
   /** The standby's slot keeps more WAL than usual. */
   @Test
+  @Tag("nightly")
   void aStandbyThatIsSoonBackIsNotCloned() throws SQLException, IOException {
     ChaosCluster cluster = CLUSTER.cluster();
     ChaosWriter writer = CLUSTER.startPatientWriter();

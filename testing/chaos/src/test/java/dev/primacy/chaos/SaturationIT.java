@@ -11,6 +11,7 @@ import picocli.CommandLine;
 
 /** Load alone must cause no failover. */
 @Tag(RealCluster.SHARING)
+@Tag("nightly")
 class SaturationIT {
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 

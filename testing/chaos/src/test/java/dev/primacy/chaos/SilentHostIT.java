@@ -47,6 +47,7 @@ class SilentHostIT {
   }
 
   @Test
+  @Tag("nightly")
   void neitherJdbcNorTheWritersComparisonWaitsForAFrozenOldPrimary() throws SQLException {
     ConnectionString dsn = primaryFirst();
     NodeId old = CLUSTER.primary();

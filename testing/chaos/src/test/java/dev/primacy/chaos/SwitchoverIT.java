@@ -25,7 +25,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Tests switchovers that fail at each step before the choice. The command must name the step, the
  * cluster must have a primary afterwards, and no commit may be lost.
  */
-@Tag("basic")
 @Tag(RealCluster.SHARING)
 class SwitchoverIT {
 
@@ -52,6 +51,7 @@ class SwitchoverIT {
   }
 
   @Test
+  @Tag("basic")
   void theOldPrimaryFollowsTheNewOne() {
     // Both agents have looked: one that had not would be a warning itself.
     await().atMost(SOON).until(() -> cluster.wouldSwitchover(next).getWarningsCount() == 0);

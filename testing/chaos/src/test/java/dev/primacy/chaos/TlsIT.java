@@ -45,6 +45,7 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -98,6 +99,7 @@ class TlsIT {
   }
 
   @Test
+  @Tag("nightly")
   void postgresGetsTlsHostByHostWithAFailoverAtEachStep() throws Exception {
     ChaosCluster cluster = CLUSTER.cluster();
     List<PlannedNode> nodes = cluster.plan().nodes();
@@ -122,6 +124,7 @@ class TlsIT {
   }
 
   @Test
+  @Tag("nightly")
   void aNewPrimaryThatNoStandbyCanVerifyIsReplaced() throws Exception {
     ChaosCluster cluster = CLUSTER.cluster();
     awaitVerifiedStreams();
@@ -383,6 +386,7 @@ class TlsIT {
   }
 
   @Test
+  @Tag("nightly")
   void subscribersWithACertificateLearnOfANewPrimary() throws IOException {
     assertThat(
             CommandLine.populateCommand(new TopologyBench(), "--subscribers=100", "--trials=1")
@@ -418,6 +422,7 @@ class TlsIT {
 
   /** Their limits are per address, so the cluster does not notice these strangers. */
   @Test
+  @Tag("nightly")
   void attackersOnEveryPortPreventNoFailover() throws Exception {
     ChaosCluster cluster = CLUSTER.cluster();
     ChaosWriter writer = CLUSTER.startWriter();

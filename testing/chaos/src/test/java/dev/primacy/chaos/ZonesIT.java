@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.List;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -83,6 +84,7 @@ class ZonesIT {
 
   @Test
   @Order(2)
+  @Tag("nightly")
   void alsoWith40MillisecondsBetweenTheZones(@TempDir Path directory) throws Exception {
     promise();
     HostNetworkNamespaces networks = CLUSTER.testbed().networks().orElseThrow();

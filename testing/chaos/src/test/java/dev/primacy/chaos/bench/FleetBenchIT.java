@@ -2,10 +2,12 @@ package dev.primacy.chaos.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
 /** The short form of {@code primacy-bench fleet}. */
+@Tag("nightly")
 class FleetBenchIT {
 
   @Test
