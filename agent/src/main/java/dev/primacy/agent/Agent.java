@@ -5,6 +5,7 @@ import dev.primacy.agent.health.HealthChecks;
 import dev.primacy.agent.othertools.OtherToolsWatch;
 import dev.primacy.agent.role.RoleWatch;
 import dev.primacy.agent.server.LocalPostgres;
+import dev.primacy.agent.server.ServerWatch;
 import dev.primacy.agent.verify.BackupVerifier;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
@@ -102,6 +103,7 @@ public final class Agent implements AutoCloseable {
   private final OtherToolsWatch otherTools;
   private final RefusalsByManagers refusals;
   private final RoleWatch role;
+  private final ServerWatch serverWatch;
   private final BackupVerifier verifier;
   private volatile Optional<Address> primary = Optional.empty();
   private final CompletableFuture<End> ended = new CompletableFuture<>();
@@ -135,6 +137,7 @@ public final class Agent implements AutoCloseable {
             this::wakeLoop,
             settings.settings().acknowledge(),
             took -> metrics.time(AgentMetric.COMMIT, took));
+    serverWatch = new ServerWatch(postgres, settings.cluster().name());
     peerProber =
         new PeerProber(
             answered -> sendToAll(link -> link.answer(answered)),
@@ -530,10 +533,13 @@ public final class Agent implements AutoCloseable {
       verifier.cancel(verifier.known().getOwn().getId()); // it would commit on the primary
     }
     server.remoteApply(made.memory().goal().asPrimary().map(Goal.BePrimary::remoteApply));
-    AgentReport report = made.with(nodeSettings); // a reload may have changed the tags
+    AgentReport report =
+        made.with(nodeSettings) // a reload may have changed the tags
+            .with(serverWatch.addCrashCause(made.facts()));
 
     ServerDetails.Builder observed = server.details().toBuilder();
     watchdog.ifPresent(device -> device.describe(observed));
+    serverWatch.addDetails(made.facts(), observed);
     ServerDetails details =
         observed
             .addAllFindings(role.failure().stream().toList())

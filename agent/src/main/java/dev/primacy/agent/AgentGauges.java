@@ -2,6 +2,7 @@ package dev.primacy.agent;
 
 import dev.primacy.agent.health.AgentPages;
 import dev.primacy.api.v1.Archiver;
+import dev.primacy.api.v1.Disk;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.SlotWal;
@@ -76,6 +77,13 @@ final class AgentGauges implements Consumer<GaugeReadings> {
     details.getFindingsList().stream()
         .filter(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_UNPROTECTED_WRITER)
         .forEach(f -> page.set(AgentMetric.UNPROTECTED_WRITER, true, f.getName(), f.getOther()));
+    if (!details.getServerVersion().isEmpty()) {
+      page.set(AgentMetric.POSTGRES_VERSION, true, details.getServerVersion());
+    }
+    for (Disk disk : details.getDisksList()) {
+      page.set(AgentMetric.DISK_FREE, disk.getFreeBytes(), disk.getContent(), disk.getPath());
+      page.set(AgentMetric.DISK_SIZE, disk.getTotalBytes(), disk.getContent(), disk.getPath());
+    }
     for (SlotWal slot : details.getSlotsList()) {
       page.set(AgentMetric.SLOT_KEPT, slot.getKeptBytes(), slot.getName());
       page.set(AgentMetric.SLOT_LOST, slot.getLost(), slot.getName());

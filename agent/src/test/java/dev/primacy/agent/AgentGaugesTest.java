@@ -67,6 +67,24 @@ final class AgentGaugesTest {
   }
 
   @Test
+  void theVersionAndEachDiskHaveASeries() throws Exception {
+    details
+        .setServerVersion("15.8")
+        .addDisksBuilder()
+        .setContent("WAL")
+        .setPath("/wal")
+        .setFreeBytes(7);
+    Page page = page(facts(new ObservedServer.Absent()));
+    assertThat(page.value("primacy_agent_postgres_version", NODE + ",version=\"15.8\""))
+        .isEqualTo(1);
+    assertThat(
+            page.value(
+                "primacy_agent_disk_free_bytes",
+                "cluster=\"orders\",content=\"WAL\",node=\"a\",path=\"/wal\""))
+        .isEqualTo(7);
+  }
+
+  @Test
   void aStandbyReplays() throws Exception {
     Page page = page(facts(StandbyBuilder.aStandby().at("2:100").build()));
     assertThat(page.value("primacy_agent_wal_replayed_bytes", NODE)).isEqualTo(100);

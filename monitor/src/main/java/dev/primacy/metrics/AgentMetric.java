@@ -38,6 +38,23 @@ public enum AgentMetric implements Metric {
       "primacy_agent_wal_replayed_bytes",
       GAUGE,
       "The LSN up to which a standby has replayed WAL, as a number; no series on a primary."),
+  POSTGRES_VERSION(
+      "primacy_agent_postgres_version",
+      GAUGE,
+      "1 for the version of the running PostgreSQL server.",
+      "version"),
+  DISK_FREE(
+      "primacy_agent_disk_free_bytes",
+      GAUGE,
+      "The free space on a disk with the data, the WAL or a tablespace.",
+      "content",
+      "path"),
+  DISK_SIZE(
+      "primacy_agent_disk_size_bytes",
+      GAUGE,
+      "The size of that disk, without what is reserved for root.",
+      "content",
+      "path"),
   SLOT_KEPT(
       "primacy_agent_slot_kept_bytes",
       GAUGE,

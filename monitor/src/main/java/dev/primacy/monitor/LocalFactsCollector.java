@@ -382,6 +382,7 @@ public final class LocalFactsCollector implements AutoCloseable {
   }
 
   private void noteDetails(ServerState state, ObservedServer server) {
+    details.setServerVersion(state.settings().version());
     if (server instanceof ObservedServer.Standby standby) {
       details.setReplayPace(pace(state, standby.end().lsn()));
     } else {
@@ -407,6 +408,8 @@ public final class LocalFactsCollector implements AutoCloseable {
   static ReplayPace.Builder replayHindrances(ServerState state) {
     return ReplayPace.newBuilder()
         .setDelayMillis(Math.toIntExact(state.settings().applyDelayMillis()))
+        .setStreaming(state.streaming())
+        .setInConflict(state.heldUp().equals(Optional.of(ReplayBlockReason.IN_CONFLICT)))
         .setPaused(state.heldUp().equals(Optional.of(ReplayBlockReason.PAUSED)));
   }
 

@@ -104,6 +104,7 @@ public final class ServerObserver implements AutoCloseable {
         ServerState state = ServerState.read(open);
         server = state.inRecovery() ? standby(state, open) : primary(state);
         fsync = state.settings().fsync();
+        details.setServerVersion(state.settings().version());
       }
     } catch (SQLException e) {
       server = new ObservedServer.Unresponsive(session.noteFailure(e));

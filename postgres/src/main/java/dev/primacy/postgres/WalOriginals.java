@@ -1,7 +1,5 @@
 package dev.primacy.postgres;
 
-import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_WAL_NOT_COPIED;
-
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import java.io.IOException;
@@ -19,15 +17,15 @@ import org.slf4j.LoggerFactory;
  */
 public record WalOriginals(LocalInstance instance) {
   private static final Logger LOGGER = LoggerFactory.getLogger(WalOriginals.class);
-  private static final String SUBJECT = "copies of changed WAL files";
+
   private static final int KEPT_SEGMENTS = 5;
   private static final int KEPT_HISTORIES = 100;
   // A copy must not take the room that the server needs for its next segments.
   private static final int SPARE_FILES = 4;
 
   /**
-   * Copies the file, or reports that it could not. The change goes ahead in both cases: writes may
-   * be waiting for it, and it touches no commit.
+   * Copies the file, or logs that it could not. The change goes ahead in both cases: writes may be
+   * waiting for it, and it touches no commit.
    */
   public void keep(Path file) {
     String name = String.valueOf(file.getFileName());
@@ -38,17 +36,12 @@ public record WalOriginals(LocalInstance instance) {
               ? copy(file, quarantine.resolve("changed-histories"), KEPT_HISTORIES)
               : copy(file, quarantine.resolve("changed-segments"), KEPT_SEGMENTS);
       LOGGER.info("the agent changes the WAL file {}, and keeps the original as {}", name, copy);
-      instance.findings().publish(SUBJECT, List.of());
+
     } catch (IOException e) {
-      String sentence =
-          ("the WAL file %s was changed without a copy (%s); no commit is affected; check the disk"
-                  + " of the data directory; a restart of the agent ends this warning")
-              .formatted(name, FailureText.of(e));
-      instance
-          .findings()
-          .publish(
-              SUBJECT,
-              List.of(Findings.warning(SERVER_FINDING_KIND_WAL_NOT_COPIED, name, sentence)));
+      LOGGER.warn(
+          "the agent changes the WAL file {} without keeping a copy ({}); no commit is affected",
+          name,
+          FailureText.of(e));
     }
   }
 

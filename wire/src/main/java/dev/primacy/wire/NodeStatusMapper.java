@@ -9,6 +9,7 @@ import dev.primacy.api.v1.NodeStanding;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.decision.DisplayedNode;
@@ -26,6 +27,7 @@ import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.preflight.StandbySettingsCheck;
 import dev.primacy.core.view.ClusterView;
+import java.util.Comparator;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -83,6 +85,8 @@ public final class NodeStatusMapper {
     behind(view.state(), detailsOf(id, details))
         .filter(_ -> !builder.getObserved())
         .ifPresent(finding -> builder.getDetailsBuilder().addFindings(finding));
+    findOlderVersion(view, id, details)
+        .ifPresent(found -> builder.getDetailsBuilder().addFindings(found));
     UpstreamFinding.present(view, id).ifPresent(upstream -> builder.setUpstream(upstream.name()));
     UpstreamFinding.of(view, id).ifPresent(found -> builder.getDetailsBuilder().addFindings(found));
     problem(view, id).ifPresent(builder::setTrouble);
@@ -135,6 +139,28 @@ public final class NodeStatusMapper {
             .filter(memory ->
                 memory.enrolled() && !(memory.goal() instanceof Goal.Enrol) && !memory.hasLetGo())
             .isPresent();
+  }
+
+  private static Optional<ServerFinding> findOlderVersion(
+      ClusterView view, NodeId id, Map<NodeId, ServerDetails> details) {
+    String own = detailsOf(id, details).getServerVersion();
+    boolean needsOnlyRestart =
+        detailsOf(id, details).getFindingsList().stream()
+            .anyMatch(
+                f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_OTHER_VERSION_INSTALLED);
+    return view.state().nodes().ids().stream()
+        .map(node -> detailsOf(node, details).getServerVersion())
+        .max(Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder()))
+        .filter(newest -> !own.isEmpty() && !own.equals(newest) && !needsOnlyRestart)
+        .map(newest ->
+            ServerFinding.newBuilder()
+                .setKind(ServerFindingKind.SERVER_FINDING_KIND_OLDER_VERSION)
+                .setWarning(true)
+                .setCause("PostgreSQL %s runs here, but another node has %s".formatted(own, newest))
+                .setRemedy(
+                    "install that version, then type: primacy restart %s --rolling"
+                        .formatted(view.state().id().name()))
+                .build());
   }
 
   private static ServerDetails detailsOf(NodeId id, Map<NodeId, ServerDetails> details) {

@@ -100,7 +100,8 @@ public final class OperationMapper {
                     s.getObserver(),
                     ApiEnums.SEEN.read(s.getSeen()),
                     s.getMillisAgo(),
-                    s.getHeldUpBy()))
+                    s.getHeldUpBy(),
+                    s.getCrashCause()))
             .toList());
   }
 
@@ -108,6 +109,7 @@ public final class OperationMapper {
     return dev.primacy.api.v1.Observation.newBuilder()
         .setObserver(observation.observer())
         .setHeldUpBy(observation.heldUpBy())
+        .setCrashCause(observation.crashCause())
         .setSeen(ApiEnums.SEEN.write(observation.seen()))
         .setMillisAgo(observation.millisAgo())
         .build();

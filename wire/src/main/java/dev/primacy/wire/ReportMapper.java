@@ -115,7 +115,8 @@ public final class ReportMapper {
                 .setUnderWay(s.underWay())
                 .setSeconds(s.seconds())
                 .setPlanned(s.planned())
-                .setHeldUpBy(s.heldUpBy()));
+                .setHeldUpBy(s.heldUpBy())
+                .setCrashCause(s.crashCause()));
     return builder.putAllLimits(facts.limits()).addAllFailoverSlots(facts.failoverSlots()).build();
   }
 
@@ -147,7 +148,8 @@ public final class ReportMapper {
         shutdown.getUnderWay(),
         shutdown.getSeconds(),
         shutdown.getHeldUpBy(),
-        shutdown.getPlanned());
+        shutdown.getPlanned(),
+        shutdown.getCrashCause());
   }
 
   private static Server server(ObservedServer server) {

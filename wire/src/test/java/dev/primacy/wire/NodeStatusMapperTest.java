@@ -23,6 +23,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class NodeStatusMapperTest {
 
@@ -46,6 +48,23 @@ final class NodeStatusMapperTest {
         NodeStatusMapper.of(trio().view(), b, Optional.empty(), Map.of(b, details.build()));
 
     assertThat(status.toString()).contains("archive_command", "logical").doesNotContain("planted");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"15.18,15.8,1", "15.8,15.18,0", "15.8,15.8,0", "15.8,'',0"})
+  void onlyANodeWithAnOlderVersionIsNamed(String ofOther, String own, int findings) {
+    NodeId b = new NodeId("b");
+    var details =
+        Map.of(
+            new NodeId("a"),
+            ServerDetails.newBuilder().setServerVersion(ofOther).build(),
+            b,
+            ServerDetails.newBuilder().setServerVersion(own).build());
+    assertThat(
+            NodeStatusMapper.of(trio().view(), b, Optional.empty(), details)
+                .getDetails()
+                .getFindingsList())
+        .hasSize(findings);
   }
 
   @Test

@@ -249,7 +249,7 @@ class RoundTripTest {
             Optional.of("disk full"),
             new TreeMap<>(Map.of("max_connections", 100L)),
             false,
-            Optional.of(new LocalFacts.Shutdown(true, 4, "archiver", true)),
+            Optional.of(new LocalFacts.Shutdown(true, 4, "archiver", true, "PANIC: no space")),
             Optional.of(new Timeline(3, 77)),
             5,
             List.of("cdc"),

@@ -1,7 +1,10 @@
 package dev.primacy.agent.copy;
 
 import dev.primacy.api.v1.Copying;
+import dev.primacy.api.v1.Disk;
+import dev.primacy.core.units.Amounts;
 import dev.primacy.os.Deadline;
+import dev.primacy.postgres.disk.DiskSpace;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.nio.file.FileStore;
@@ -20,8 +23,6 @@ import java.util.stream.Stream;
  */
 public final class CopySpace {
 
-  private static final long RESERVE_BYTES = 1L << 30;
-  private static final int RESERVE_PART = 20;
   private static final long MEGABYTE = 1L << 20;
 
   /** On these, files need less space than their size. */
@@ -51,6 +52,16 @@ public final class CopySpace {
     return room(place) < bytes;
   }
 
+  /** Throws if {@link #lacks} holds. */
+  public static void require(Path place, long bytes) throws IOException {
+    long missing = bytes - room(place);
+    if (missing > 0) {
+      throw new IOException(
+          "the disk of %s is nearly full, and needs %s more"
+              .formatted(place, Amounts.bytes(missing)));
+    }
+  }
+
   /** Returns how many bytes may still be written there; negative if the disk is nearly full. */
   public static long room(Path place) throws IOException {
     FileStore disk = Files.getFileStore(place);
@@ -69,7 +80,7 @@ public final class CopySpace {
   }
 
   private static long reserve(FileStore disk) throws IOException {
-    return Math.min(RESERVE_BYTES, disk.getTotalSpace() / RESERVE_PART);
+    return DiskSpace.computeReserve(disk.getTotalSpace());
   }
 
   /** Returns true once a line of the program's output shows that the rest will not fit. */
@@ -113,8 +124,12 @@ public final class CopySpace {
   }
 
   /** Describes a copy that filled a disk before its size was known. */
-  public String describeFullDisk(String failure) {
-    return "the copy does not fit beside the old data; %s (%s)".formatted(remedy(), failure);
+  public String describeFullDisk(List<Disk> disks, String failure) {
+    return "%s; %s (%s)"
+        .formatted(
+            DiskSpace.describeFull(disks).orElse("the copy does not fit beside the old data"),
+            remedy(),
+            failure);
   }
 
   private String remedy() {

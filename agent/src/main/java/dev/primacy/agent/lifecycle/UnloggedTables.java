@@ -95,6 +95,7 @@ public final class UnloggedTables {
   /** Frees the space of files that are restored or outdated. Is called with each observation. */
   public void tidyIfDue(ObservedServer server) throws IOException, SQLException {
     if (!files.exist()) {
+      instance.findings().publish(SUBJECT, List.of());
       return;
     }
     Optional<Lsn> kept = files.walEnd();

@@ -183,6 +183,11 @@ final class ArchiveReplay {
   }
 
   private void supply(String name) throws IOException, SQLException {
+    // A failure would lose the rewound data.
+    if (lacksSpace() && instance.replacementPaths().rewinds().contains(data.path())) {
+      progress.accept(Copying.newBuilder().setMethod("waiting for disk space").build());
+      var _ = deadline.await(RETRY, () -> !lacksSpace());
+    }
     Deadline limit = deadline.orIn(patience);
     while (fetch(name) instanceof EffectOutcome.Failed(String reason)) {
       progress.accept(
@@ -201,8 +206,12 @@ final class ArchiveReplay {
     }
   }
 
+  private boolean lacksSpace() throws IOException {
+    return CopySpace.lacks(data.wal(), segmentBytes) || CopySpace.lacks(data.path(), 0);
+  }
+
   private EffectOutcome fetch(String name) throws IOException {
-    if (CopySpace.lacks(data.wal(), segmentBytes) || CopySpace.lacks(data.path(), 0)) {
+    if (lacksSpace()) {
       return EffectOutcome.failed("the disk is nearly full");
     }
     return fromPrimary(name)

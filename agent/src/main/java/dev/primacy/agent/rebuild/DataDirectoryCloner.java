@@ -24,6 +24,7 @@ import dev.primacy.postgres.datadir.Tablespaces;
 import dev.primacy.postgres.datadir.WalEndAtFollow;
 import dev.primacy.postgres.disk.DataMountCheck;
 import dev.primacy.postgres.disk.DataMover;
+import dev.primacy.postgres.disk.DiskSpace;
 import dev.primacy.postgres.disk.SeparateWalDisk;
 import dev.primacy.postgres.disk.UnloggedHints;
 import dev.primacy.postgres.process.EffectOutcome;
@@ -286,7 +287,8 @@ final class DataDirectoryCloner {
             List.copyOf(disks), SeparateWalDisk.place(config), config.deleteOldDataSignal());
     EffectOutcome copied = EffectOutcome.of(backup.runUntil(space::isTooSmall, transfer));
     if (copied instanceof EffectOutcome.Failed failed && failed.reason().contains(NO_SPACE)) {
-      return EffectOutcome.failed(space.describeFullDisk(failed.reason()));
+      return EffectOutcome.failed(
+          space.describeFullDisk(DiskSpace.measure(config), failed.reason()));
     }
     return copied
         .then(space::outcome)

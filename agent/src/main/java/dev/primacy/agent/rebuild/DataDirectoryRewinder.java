@@ -24,6 +24,7 @@ import dev.primacy.postgres.datadir.Tablespaces;
 import dev.primacy.postgres.disk.DataFiles;
 import dev.primacy.postgres.disk.DataMountCheck;
 import dev.primacy.postgres.disk.DataMover;
+import dev.primacy.postgres.disk.DiskSpace;
 import dev.primacy.postgres.disk.LostAndFound;
 import dev.primacy.postgres.disk.UnloggedHints;
 import dev.primacy.postgres.process.EffectOutcome;
@@ -162,6 +163,11 @@ final class DataDirectoryRewinder {
    * server must be stopped.
    */
   EffectOutcome prepare(Deadline deadline) throws SQLException, IOException {
+    // Not earlier, because the server's last restartpoint may have deleted WAL.
+    Optional<String> full = DiskSpace.describeFull(DiskSpace.measure(config));
+    if (full.isPresent()) {
+      return EffectOutcome.failed(full.get());
+    }
     HostOwnedFiles files = new HostOwnedFiles(config);
     if (!isRepeated()) {
       files.refresh();
@@ -245,6 +251,7 @@ final class DataDirectoryRewinder {
     Duration patience = archive.patience(deadline);
     Path wal = target().wal();
     Path fetched = wal.resolve("primacy.fetched");
+    CopySpace.require(wal, bytes);
     for (long i = 0; i < count; i++) {
       String name =
           i == 0
@@ -343,14 +350,12 @@ final class DataDirectoryRewinder {
         "WAL that a rewind needs was removed, so the node is cloned; a larger wal_keep_size prevents that");
   }
 
-  /** Without room for a journal, the rewind still runs. A clone would need more room. */
+  /** No rewind begins without a journal: if it filled the disk, only a clone could follow. */
   private EffectOutcome writeJournal(Lsn checkpoint, long segmentBytes, Deadline deadline)
       throws IOException {
     List<Path> files = new ArrayList<>(target().segments().from(new Fork(1, redo), segmentBytes));
     // The rewind needs room for the source's WAL as well.
-    if (CopySpace.lacks(target().path(), 2 * segmentBytes * files.size())) {
-      return EffectOutcome.DONE;
-    }
+    CopySpace.require(target().path(), 2 * segmentBytes * files.size());
     files.addAll(target().history().files());
     return instance
         .replacementPaths()

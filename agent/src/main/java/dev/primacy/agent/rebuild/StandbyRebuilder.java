@@ -19,6 +19,7 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.disk.DataMover;
+import dev.primacy.postgres.disk.DiskSpace;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ReplayBlockReason;
 import dev.primacy.postgres.session.ServerState;
@@ -125,27 +126,35 @@ public final class StandbyRebuilder {
     }
     DataDirectoryRewinder rewinder =
         new DataDirectoryRewinder(instance, slots, source.get(), effect.token(), progress);
+    Optional<String> wait =
+        attempts.findSpaceWait(effect.token(), DiskSpace.measure(instance.config()));
+    if (wait.isPresent()) {
+      return EffectOutcome.failed(wait.get());
+    }
     attempts.begin(effect.token());
     try {
       EffectOutcome outcome = attempt(rewinder, source.get(), deadline);
       if (rewinder.isImpossible()) {
         attempts.giveUp();
       } else if (outcome instanceof EffectOutcome.Failed failed) {
-        attempts.failed(deadline.hasPassed() || RewindAttempts.isTransient(failed.reason()));
+        return recordFailure(
+            failed.reason(), deadline.hasPassed() || RewindAttempts.isTransient(failed.reason()));
       }
       return outcome;
     } catch (SQLException e) {
-      attempts.failed(RewindAttempts.isTransient(e));
-      throw e;
+      return recordFailure(String.valueOf(e.getMessage()), RewindAttempts.isTransient(e));
     } catch (IOException e) {
-      attempts.failed(deadline.hasPassed());
-      throw e;
+      return recordFailure(String.valueOf(e.getMessage()), deadline.hasPassed());
     } finally {
       if (instance.directory().contents() instanceof DataDirectory.Contents.Data) {
         instance.replacementPaths().journal().delete();
         instance.replacementPaths().deleteWorkIfEmpty();
       }
     }
+  }
+
+  private EffectOutcome recordFailure(String reason, boolean isTransient) {
+    return attempts.recordFailure(reason, isTransient, DiskSpace.measure(instance.config()));
   }
 
   /** Adds to the facts whether a rewind has failed or was interrupted, and can be tried again. */

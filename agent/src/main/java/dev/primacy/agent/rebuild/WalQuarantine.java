@@ -82,9 +82,7 @@ final class WalQuarantine {
     if (mode == TransferMode.SHARE && isShared(file, target)) {
       return;
     }
-    if (CopySpace.lacks(DurableFiles.parentOf(target), Files.size(file))) {
-      throw new IOException("the disk of the data directory is nearly full; free some space");
-    }
+    CopySpace.require(DurableFiles.parentOf(target), Files.size(file));
     try (FileChannel from = FileChannel.open(file, READ);
         FileChannel to = FileChannel.open(target, CREATE_NEW, WRITE)) {
       for (long done = 0; done < from.size(); ) {

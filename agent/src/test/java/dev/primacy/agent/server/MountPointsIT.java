@@ -10,6 +10,7 @@ import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.ReplacementPaths;
@@ -114,6 +115,25 @@ class MountPointsIT {
     }
   }
 
+  /** The WAL disk is full before the rewind, and then again in the middle of it. */
+  private static void aRewindWaitsForSpace(TestServer a, TestServer source) throws Exception {
+    for (int i = 0; i < 5; i++) {
+      source.execute("select pg_logical_emit_message(false, '', '')", "select pg_switch_wal()");
+    }
+    leaveLittleSpace("a/data/pg_wal");
+    Path filler = ROOT.resolve("a/data/pg_wal/other");
+    for (Class<?> left : List.of(ObservedServer.Down.class, ObservedServer.Absent.class)) {
+      for (int attempt = 0; attempt < 4; attempt++) {
+        a.refuses(new Rewind(source.address(), 20));
+      }
+      assertThat(a.facts().rewindPending()).isTrue();
+      assertThat(a.facts().trouble().orElseThrow()).contains("the WAL disk", "waits for space");
+      assertThat(a.facts().server()).isInstanceOf(left);
+      run("truncate -s -40M " + filler);
+    }
+    Files.delete(filler);
+  }
+
   private static void leaveLittleSpace(String disk) throws Exception {
     long free = Files.getFileStore(ROOT.resolve(disk)).getUsableSpace();
     run("fallocate -l %d %s/other".formatted(free - (2 << 20), ROOT.resolve(disk)));
@@ -158,6 +178,7 @@ class MountPointsIT {
       Files.writeString(b.config.dataDir().resolve("notes"), "of b");
 
       TablespacesIT.diverge(a, b);
+      aRewindWaitsForSpace(a, b);
       Path unused = Files.createFile(a.config.deleteOldDataSignal());
       a.does(new Rewind(b.address(), 20));
       assertThat(unused).as("a permission that a much later clone would use").doesNotExist();

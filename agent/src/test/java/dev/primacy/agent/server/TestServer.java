@@ -52,8 +52,7 @@ public final class TestServer implements AutoCloseable {
     manage();
   }
 
-  private static LocalServerSettings config(Path root, String name, boolean apart)
-      throws IOException {
+  static LocalServerSettings config(Path root, String name, boolean apart) throws IOException {
     Path files = root.resolve(name).resolve(apart ? "etc" : "data");
     if (apart) {
       Files.createDirectories(files);

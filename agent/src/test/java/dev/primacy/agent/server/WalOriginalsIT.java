@@ -29,16 +29,14 @@ final class WalOriginalsIT {
   }
 
   @Test
-  void aCopyThatFailsIsReportedAndStopsNothing() throws Exception {
+  void aCopyThatFailsStopsNothingAndLeavesNoFinding() throws Exception {
     try (TestCluster cluster = new TestCluster();
         LocalInstance instance = new LocalInstance(cluster.server("a").config)) {
       Files.createFile(instance.replacementPaths().quarantine());
 
       new WalOriginals(instance).keep(Files.writeString(cluster.root().resolve(SEGMENT), "WAL"));
 
-      assertThat(instance.findings().all())
-          .singleElement()
-          .matches(f -> f.getWarning() && f.getCause().contains(SEGMENT + " was changed without"));
+      assertThat(instance.findings().all()).isEmpty();
     }
   }
 }

@@ -15,6 +15,7 @@ import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.PhaseTime;
 import dev.primacy.api.v1.Position;
 import dev.primacy.api.v1.Ranked;
+import dev.primacy.api.v1.Seen;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.terminal.Columns;
 import dev.primacy.cli.terminal.Columns.Cell;
@@ -77,10 +78,19 @@ public final class ExplainText {
             + ": "
             + outcome(operation));
     if (operation.hasCause()) {
+      List<Observation> evidence = operation.getCause().getEvidenceList();
+      boolean isClean =
+          evidence.stream().anyMatch(one -> one.getSeen() == Seen.SEEN_CLEAN_STOP_REPORTED);
       title(
           "why",
-          operation.getCause().getNode() + ": " + EnumText.of(operation.getCause().getVerdict()));
-      operation.getCause().getEvidenceList().forEach(this::addEvidence);
+          operation.getCause().getNode()
+              + ": "
+              + (isClean ? "shut down" : EnumText.of(operation.getCause().getVerdict())));
+      evidence.stream()
+          .map(Observation::getCrashCause)
+          .filter(cause -> !cause.isEmpty())
+          .forEach(cause -> lines.add("    " + cause));
+      evidence.forEach(this::addEvidence);
     }
     Stream.concat(
             Stream.of(operation.getProblem().getHeldUpBy()),

@@ -12,6 +12,7 @@ import dev.primacy.api.v1.Loss;
 import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Position;
+import dev.primacy.api.v1.Seen;
 import dev.primacy.api.v1.Timeline;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.cli.terminal.EnumText;
@@ -55,6 +56,18 @@ final class TextTest {
             "commits may have waited for no standby; an automatic failover may lose 32 bytes",
             "possibly 2.0 kB more")
         .contains("up to 96 bytes of the WAL of n1 would be lost");
+  }
+
+  @Test
+  void explainGivesTheCauseOfACrashAndCallsNoShutdownACrash() {
+    ExplainResponse.Builder answer = ExplainResponse.newBuilder().setOperation(Answers.failover());
+    var evidence = answer.getOperationBuilder().getCauseBuilder().getEvidenceBuilder(0);
+    evidence.setCrashCause("the WAL disk is full");
+    assertThat(ExplainText.of(answer.build(), TerminalCapabilities.PLAIN))
+        .containsSequence("  why         n1: crashed", "    the WAL disk is full");
+    evidence.clearCrashCause().setSeen(Seen.SEEN_CLEAN_STOP_REPORTED);
+    assertThat(ExplainText.of(answer.build(), TerminalCapabilities.PLAIN))
+        .contains("  why         n1: shut down");
   }
 
   @Test

@@ -6,11 +6,13 @@ package dev.primacy.core.evidence;
  * @param observer a manager's name, or {@code agent} or {@code standby} and the node's name
  * @param millisAgo its age at the time of the decision, by the deciding manager's monotonic clock
  * @param heldUpBy the processes that held up the server's shutdown, in words; mostly empty
+ * @param crashCause why the server has crashed, in words; empty if that is unknown
  */
-public record Observation(String observer, Seen seen, long millisAgo, String heldUpBy) {
+public record Observation(
+    String observer, Seen seen, long millisAgo, String heldUpBy, String crashCause) {
 
   public Observation(String observer, Seen seen, long millisAgo) {
-    this(observer, seen, millisAgo, "");
+    this(observer, seen, millisAgo, "", "");
   }
 
   /** The kinds of observation. */

@@ -34,6 +34,10 @@ public record AgentReport(
     return new AgentReport(node, changed, incarnation, memory, facts, asked);
   }
 
+  public AgentReport with(LocalFacts changed) {
+    return new AgentReport(node, settings, incarnation, memory, changed, asked);
+  }
+
   /** Whether the data directory holds nothing that could be lost. */
   public boolean isEmpty() {
     return server() instanceof ObservedServer.Absent && facts.token().isEmpty();

@@ -56,8 +56,15 @@ public record LocalFacts(
    * @param heldUpBy the processes that held it up, in words; empty if none did
    * @param planned whether an operator restarts this standby through Primacy, or shuts its host
    *     down
+   * @param crashCause why the server has crashed, in words; empty if that is unknown. It is only
+   *     recorded with a failover
    */
-  public record Shutdown(boolean underWay, int seconds, String heldUpBy, boolean planned) {}
+  public record Shutdown(
+      boolean underWay, int seconds, String heldUpBy, boolean planned, String crashCause) {
+    public Shutdown(boolean underWay, int seconds, String heldUpBy, boolean planned) {
+      this(underWay, seconds, heldUpBy, planned, "");
+    }
+  }
 
   public LocalFacts {
     limits = Collections.unmodifiableSortedMap(new TreeMap<>(limits));
@@ -206,6 +213,16 @@ public record LocalFacts(
     return with(
         new Shutdown(
             isStopping(), shutdown.map(Shutdown::seconds).orElse(0), stopHeldUpBy(), true));
+  }
+
+  public LocalFacts withCrashCause(String cause) {
+    return with(
+        new Shutdown(
+            isStopping(),
+            shutdown.map(Shutdown::seconds).orElse(0),
+            stopHeldUpBy(),
+            isStopPlanned(),
+            cause));
   }
 
   public boolean isStopPlanned() {

@@ -213,12 +213,11 @@ public final class FailureDetector {
   private Observation byAgent(NodeId node, NodeObservations observations, Seen seen) {
     long ago = observations.report().map(h -> now.millisSince(h.at())).orElse(0L);
     // A clean stop always stands beside an exit, which already says this.
-    String heldUpBy =
-        observations
-            .report()
-            .filter(_ -> seen != Seen.CLEAN_STOP_REPORTED)
-            .map(h -> h.report().facts().stopHeldUpBy())
-            .orElse("");
-    return new Observation("agent " + node, seen, ago, heldUpBy);
+    return observations
+        .report()
+        .filter(_ -> seen != Seen.CLEAN_STOP_REPORTED)
+        .flatMap(h -> h.report().facts().shutdown())
+        .map(end -> new Observation("agent " + node, seen, ago, end.heldUpBy(), end.crashCause()))
+        .orElse(new Observation("agent " + node, seen, ago));
   }
 }

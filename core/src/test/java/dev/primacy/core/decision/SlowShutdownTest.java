@@ -61,6 +61,14 @@ final class SlowShutdownTest {
   }
 
   @Test
+  void theEvidenceOfACrashHasItsCause() {
+    cluster
+        .sees("a", new ObservedServer.Down(false))
+        .facts("a", f -> f.crashCause("the WAL disk is full"));
+    assertThat(judged().evidence().getFirst().crashCause()).isEqualTo("the WAL disk is full");
+  }
+
+  @Test
   void aLateAgentDoesNotTurnAStopIntoACrash() {
     cluster.silent("a", 3000);
     assertThat(judged().verdict()).isEqualTo(Verdict.STOPPING);

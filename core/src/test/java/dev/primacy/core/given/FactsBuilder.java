@@ -86,6 +86,11 @@ public final class FactsBuilder {
     return this;
   }
 
+  public FactsBuilder crashCause(String cause) {
+    shutdown = Optional.of(new LocalFacts.Shutdown(false, 0, "", false, cause));
+    return this;
+  }
+
   public FactsBuilder plannedStop() {
     shutdown = Optional.of(new LocalFacts.Shutdown(true, 0, "", true));
     return this;

@@ -17,12 +17,17 @@ public final class InstalledVersion {
   public static final int NEWEST_SUPPORTED = 18;
 
   private static final Duration PATIENCE = Duration.ofSeconds(10);
-  private static final Pattern VERSION = Pattern.compile("postgres \\(PostgreSQL\\) (\\d+).*");
+  private static final Pattern VERSION = Pattern.compile("postgres \\(PostgreSQL\\) (\\d\\S*).*");
 
   private InstalledVersion() {}
 
   /** Asks {@code postgres} for its major version, such as 15. */
   public static int major(LocalServerSettings config) throws IOException {
+    return Integer.parseInt(read(config).replaceAll("\\D.*", ""));
+  }
+
+  /** Asks {@code postgres} for its version, such as 15.8. */
+  public static String read(LocalServerSettings config) throws IOException {
     List<String> lines = new ArrayList<>();
     List<String> command = List.of(config.program("postgres").toString(), "--version");
     EffectOutcome outcome =
@@ -31,6 +36,6 @@ public final class InstalledVersion {
     if (outcome instanceof EffectOutcome.Failed || !version.matches()) {
       throw new IOException(command + " says " + lines);
     }
-    return Integer.parseInt(version.group(1));
+    return version.group(1);
   }
 }

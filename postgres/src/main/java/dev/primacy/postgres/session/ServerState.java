@@ -55,7 +55,8 @@ public record ServerState(
       boolean archiving,
       long segmentBytes,
       long applyDelayMillis,
-      boolean logsHints) {
+      boolean logsHints,
+      String version) {
 
     static Settings read(ResultSet row) throws SQLException {
       return new Settings(
@@ -66,7 +67,8 @@ public record ServerState(
           row.getBoolean("archiving"),
           row.getLong("segment_bytes"),
           row.getLong("apply_delay"),
-          row.getBoolean("logs_hints"));
+          row.getBoolean("logs_hints"),
+          row.getString("version"));
     }
   }
 
@@ -99,6 +101,7 @@ public record ServerState(
               current_setting('fsync') = 'on' as fsync,
               'on' in (current_setting('wal_log_hints'), current_setting('data_checksums')) as logs_hints,
               current_setting('archive_mode') <> 'off' as archiving,
+              split_part(current_setting('server_version'), ' ', 1) as version,
               pg_size_bytes(current_setting('wal_segment_size')) as segment_bytes,
                    (extract(epoch from current_setting('recovery_min_apply_delay')::interval)
                      * 1000)::bigint as apply_delay) s
