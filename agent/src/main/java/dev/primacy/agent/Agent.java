@@ -529,6 +529,9 @@ public final class Agent implements AutoCloseable {
   }
 
   private void publish(AgentReport made) {
+    if (loop.isAtGoal()) {
+      server.clearFailureIfWorking(made.server());
+    }
     if (!server.gate().allows(ChangeKind.TEST_COMMITS)) {
       verifier.cancel(verifier.known().getOwn().getId()); // it would commit on the primary
     }

@@ -109,6 +109,12 @@ final class AgentLoopThread implements Runnable {
     post(new AgentEvent.ServerChanged());
   }
 
+  /** Returns whether the goal needs no effect. Only the loop's thread may call it. */
+  boolean isAtGoal() {
+    return loop.step() instanceof NodeControllerResult.Rest(var why)
+        && (why == NodeControllerResult.Why.AS_ORDERED || why == NodeControllerResult.Why.PAUSED);
+  }
+
   /** Returns whether the agent has given up a clone after too many failures. */
   boolean hasGivenUpClone() {
     return cloneGivenUp;

@@ -80,6 +80,10 @@ final class EffectRunner {
     return trouble;
   }
 
+  void clearFailure() {
+    trouble = Optional.empty();
+  }
+
   boolean perform(LocalEffect effect) {
     instance.lock().begin();
     EffectOutcome outcome =

@@ -251,6 +251,16 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     }
   }
 
+  /**
+   * Ends the report of a failed effect that is no longer needed, for example after a start by hand.
+   * While the server does not work, the failure may still be the reason.
+   */
+  public void clearFailureIfWorking(ObservedServer server) {
+    if (server instanceof ObservedServer.Primary || details.getReplayPace().getStreaming()) {
+      effects.clearFailure();
+    }
+  }
+
   /** Lets the next observations report a planned stop. May be called from any thread. */
   public void announceHostShutdown() {
     hostShutsDown = true;

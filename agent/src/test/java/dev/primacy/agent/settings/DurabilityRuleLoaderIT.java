@@ -151,6 +151,9 @@ class DurabilityRuleLoaderIT {
     b.refuses(new Detach());
     assertThat(b.facts().trouble().orElseThrow()).contains("no_such_setting");
     assertThat(b.standby().isDetached()).isFalse();
+
+    b.local.clearFailureIfWorking(b.standby());
+    assertThat(b.facts().trouble()).as("when it no longer has to detach").isEmpty();
   }
 
   @Test

@@ -2,14 +2,13 @@ package dev.primacy.cli.daemon;
 
 import dev.primacy.agent.AgentSettings;
 import dev.primacy.cli.command.CommandContext;
-import dev.primacy.cli.config.ConfigurationProblem;
 import dev.primacy.cli.config.HostConfiguration;
+import dev.primacy.os.BackgroundTask;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -25,7 +24,7 @@ import picocli.CommandLine.Mixin;
     })
 public final class AgentCommand implements Runnable {
 
-  private static final Logger LOGGER = LoggerFactory.getLogger(AgentCommand.class);
+  private static final Duration RECHECK = Duration.ofSeconds(3);
 
   @Mixin private final ConfigOption config = new ConfigOption();
 
@@ -47,37 +46,31 @@ public final class AgentCommand implements Runnable {
 
   private String run(List<AgentSettings> all) throws IOException {
     List<RunningAgent> agents = new CopyOnWriteArrayList<>();
+    HostFileReloader<List<AgentSettings>> reloader =
+        new HostFileReloader<>(
+            all,
+            () -> HostConfiguration.agents(config.file(), context.environment()),
+            changed -> {
+              DaemonCommand.startLog(config.file(), context);
+              agents.forEach(agent -> agent.reconfigure(changed));
+            },
+            problem -> agents.forEach(agent -> agent.refuseConfiguration(problem)));
+    BackgroundTask.named("host-file").repeat(RECHECK, RECHECK, reloader::recheck);
     SystemdNotifier systemd = SystemdNotifier.ofProcess(all.size());
     for (AgentSettings settings : all) {
       RunningAgent agent =
-          RunningAgent.start(settings, systemd.loop(agents.size()), () -> reload(agents));
+          RunningAgent.start(settings, systemd.loop(agents.size()), reloader::reload);
       agents.add(agent);
       DaemonCommand.closeOnSignal(agent::stop);
     }
     if (agents.size() == 1) {
       agents.getFirst().serveHealthOnLoopback();
     }
-    ReloadSignal.onSignal(() -> reload(agents));
+    ReloadSignal.onSignal(reloader::reload);
     // If one agent ends, the process ends, so that its service manager restarts all of them.
     return "the agent ended: "
         + CompletableFuture.anyOf(
                 agents.stream().map(RunningAgent::ended).toArray(CompletableFuture[]::new))
             .join();
-  }
-
-  /** Reads the file again. With any mistake in it, nothing changes. */
-  private synchronized void reload(List<RunningAgent> agents) {
-    switch (HostConfiguration.agents(config.file(), context.environment())) {
-      case HostConfiguration.Result.Good<List<AgentSettings>>(List<AgentSettings> all) -> {
-        DaemonCommand.startLog(config.file(), context);
-        agents.forEach(agent -> agent.reconfigure(all));
-      }
-      case HostConfiguration.Result.Bad<List<AgentSettings>>(
-              List<ConfigurationProblem> problems) -> {
-        String problem = "nothing of it applies, because of a mistake: " + problems.getFirst();
-        agents.forEach(agent -> agent.refuseConfiguration(problem));
-        problems.stream().skip(1).forEach(other -> LOGGER.warn("another mistake: {}", other));
-      }
-    }
   }
 }
