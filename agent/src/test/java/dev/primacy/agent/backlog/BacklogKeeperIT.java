@@ -32,11 +32,8 @@ import dev.primacy.core.order.Goal;
 import dev.primacy.core.wal.OrderedTimeline;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
-import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
-import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.wal.WalFileNames;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -426,16 +423,7 @@ class BacklogKeeperIT {
     Path data = backup.config.dataDir();
     Files.move(data.resolve("standby.signal"), data.resolve("recovery.signal"));
     String options = "-c archive_mode=off -c restore_command='" + restoreCommand() + "'";
-    List<String> start =
-        List.of(
-            backup.config.program("pg_ctl").toString(),
-            "start",
-            "-D" + data,
-            "-l/dev/null",
-            "-o",
-            options);
-    assertThat(EffectOutcome.of(new ProgramRunner(start).run(Deadline.in(TestServer.PATIENCE))))
-        .isEqualTo(EffectOutcome.DONE);
+    backup.byHand().pgCtl("start", "-o", options);
     await(() -> backup.sql("select pg_is_in_recovery()").equals("f"));
     return Integer.parseInt(backup.sql("select count(*) from public.t"));
   }

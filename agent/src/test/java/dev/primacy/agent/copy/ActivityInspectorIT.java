@@ -9,9 +9,7 @@ import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.monitor.ActivityInspector;
 import dev.primacy.monitor.InventoryScan;
-import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
-import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -98,17 +96,7 @@ class ActivityInspectorIT {
 
   private void startAsPrimary() throws Exception {
     a.config.directory().removeStandbySignal();
-    List<String> command =
-        List.of(
-            a.config.program("pg_ctl").toString(),
-            "start",
-            "-w",
-            "-D",
-            a.config.dataDir().toString(),
-            "-l",
-            a.config.serverLog().toString());
-    assertThat(EffectOutcome.of(new ProgramRunner(command).run(Deadline.in(TestServer.PATIENCE))))
-        .isEqualTo(EffectOutcome.DONE);
+    a.byHand().pgCtl("start");
   }
 
   @Test

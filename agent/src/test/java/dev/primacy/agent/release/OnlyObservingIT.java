@@ -93,7 +93,7 @@ class OnlyObservingIT {
             .as("only a has the timeline's first record")
             .isEqualTo(primary.lineage());
 
-        HandMadeServers.run(a, "pg_ctl", "stop", "-m", "smart", "--no-wait");
+        a.byHand().pgCtl("stop", "-m", "smart", "--no-wait");
         var _ = awaitRole(withoutOrder, ObservedServer.Down.class);
         assertThat(a.config.directory().startsAsStandby()).isFalse();
         await().until(() -> awaitRole(observing, ObservedServer.Standby.class).lacksWal());
@@ -165,7 +165,7 @@ class OnlyObservingIT {
   }
 
   private static List<String> log(TestServer server) throws IOException {
-    return Files.readAllLines(server.config.dataDir().resolveSibling("by-hand.log"));
+    return Files.readAllLines(server.byHand().log());
   }
 
   /** Returns the catalog, and all files that PostgreSQL does not change by itself. */

@@ -1,21 +1,22 @@
 package dev.primacy.agent.server;
 
-import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
-import dev.primacy.os.ProgramRunner;
-import dev.primacy.postgres.datadir.InstalledVersion;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 
 /** Sets up servers as PostgreSQL's manual says, without any part of Primacy. */
 public final class HandMadeServers {
+  private static final DataTemplate EMPTY =
+      new DataTemplate(server ->
+          server
+              .byHand()
+              .initdb("--locale=C", "-E", "LATIN1", "--auth-local=peer", "--auth-host=md5"));
+
   private HandMadeServers() {}
 
   /**
@@ -26,12 +27,7 @@ public final class HandMadeServers {
    */
   public static TestServer primary(TestServer server, String... settings)
       throws IOException, SQLException {
-    List<String> options = new ArrayList<>(List.of("-N", "--wal-segsize=1", "--locale=C"));
-    options.addAll(List.of("-E", "LATIN1", "--auth-local=peer", "--auth-host=md5"));
-    if (InstalledVersion.major(server.config) >= 18) {
-      options.add("--no-data-checksums");
-    }
-    run(server, "initdb", options.toArray(String[]::new));
+    EMPTY.copyTo(server);
     configure(server, server.config.dataDir(), settings);
     start(server);
     server.execute("create role replicator login replication password 'old secret'");
@@ -45,7 +41,7 @@ public final class HandMadeServers {
     String source =
         "host=127.0.0.1 port=%d user=replicator password='old secret' application_name=%s"
             .formatted(primary.config.listen().port(), name);
-    run(server, "pg_basebackup", "-d", source, "-N", "-R", "-c", "fast", "-C", "-S", name);
+    server.byHand().copyFrom(source, "-C", "-S", name);
     configure(server, DurableFiles.parentOf(primary.config.configFile()), settings);
     start(server);
     TestCluster.await()
@@ -78,20 +74,6 @@ public final class HandMadeServers {
   /** Starts the server with {@code pg_ctl}, and with these options on its command line. */
   public static void start(TestServer server, String... options) throws IOException {
     String all = "-c config_file=" + server.config.configFile() + " " + String.join(" ", options);
-    String log = server.config.dataDir().resolveSibling("by-hand.log").toString();
-    run(server, "pg_ctl", "start", "-l", log, "-o", all);
-  }
-
-  /** Runs one of PostgreSQL's programs on the server's data directory. */
-  public static void run(TestServer server, String program, String... arguments)
-      throws IOException {
-    List<String> command = new ArrayList<>();
-    command.add(server.config.program(program).toString());
-    command.addAll(List.of("-D", server.config.dataDir().toString()));
-    command.addAll(List.of(arguments));
-    if (EffectOutcome.of(new ProgramRunner(command).run(Deadline.in(TestServer.PATIENCE)))
-        instanceof EffectOutcome.Failed failed) {
-      throw new IOException(failed.reason());
-    }
+    server.byHand().pgCtl("start", "-o", all);
   }
 }

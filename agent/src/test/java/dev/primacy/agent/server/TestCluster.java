@@ -8,10 +8,7 @@ import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.wal.Lineage;
-import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
-import dev.primacy.os.ProgramRunner;
-import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +26,9 @@ import org.awaitility.core.ConditionFactory;
  */
 public final class TestCluster implements AutoCloseable {
 
-  private static final Path FAST = fastDirectory();
+  private static final Path MEMORY = Path.of("/dev/shm");
+
+  private static final DataTemplate FIRST_PRIMARY = new DataTemplate(TestCluster::makeTemplate);
   private static final long TEMPLATE_TOKEN = 1;
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -42,7 +41,7 @@ public final class TestCluster implements AutoCloseable {
    * system.
    */
   public TestCluster() throws IOException {
-    this(Files.createTempDirectory(FAST, "primacy"));
+    this(createDirectory());
   }
 
   private TestCluster(Path root) {
@@ -54,38 +53,18 @@ public final class TestCluster implements AutoCloseable {
     return new TestCluster(Files.createTempDirectory("primacy"));
   }
 
-  /** A complete first primary, stopped cleanly, that never had a durability rule loaded. */
-  private static final class Template {
-    static final Path DATA = make();
-
-    private static Path make() {
-      try {
-        Path root = Files.createTempDirectory(FAST, "primacy-template");
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(root)));
-        TestServer server = new TestServer(root, "template", false);
-        server.does(new CreateDatabaseCluster(TEMPLATE_TOKEN));
-        // PostgreSQL 18 is at the end of a file now, where a stop of a standby may split a record.
-        server.sql("select pg_switch_wal()");
-        server.stopCleanly();
-        server.local.close();
-        return server.config.dataDir();
-      } catch (IOException | SQLException e) {
-        throw new IllegalStateException("no template", e);
-      }
-    }
-
-    private static void delete(Path root) {
-      try {
-        DurableFiles.deleteTree(root);
-      } catch (IOException e) {
-        System.err.println("left behind: " + root + ", " + e);
-      }
-    }
+  /** Makes a complete first primary, stopped cleanly, that never had a durability rule loaded. */
+  private static void makeTemplate(TestServer server) throws IOException, SQLException {
+    server.does(new CreateDatabaseCluster(TEMPLATE_TOKEN));
+    // PostgreSQL 18 is at the end of a file now, where a stop of a standby may split a record.
+    server.sql("select pg_switch_wal()");
+    server.stopCleanly();
   }
 
-  private static Path fastDirectory() {
-    Path memory = Path.of("/dev/shm");
-    return Files.isWritable(memory) ? memory : Path.of(System.getProperty("java.io.tmpdir"));
+  static Path createDirectory() throws IOException {
+    return Files.isWritable(MEMORY)
+        ? Files.createTempDirectory(MEMORY, "primacy")
+        : Files.createTempDirectory("primacy");
   }
 
   public Path root() {
@@ -109,12 +88,7 @@ public final class TestCluster implements AutoCloseable {
 
   private TestServer copy(String name) throws IOException {
     TestServer server = server(name);
-    List<String> copy =
-        List.of("cp", "-a", Template.DATA.toString(), server.config.dataDir().toString());
-    if (EffectOutcome.of(new ProgramRunner(copy).run(Deadline.in(PATIENCE)))
-        instanceof EffectOutcome.Failed failed) {
-      throw new IOException(failed.reason());
-    }
+    FIRST_PRIMARY.copyTo(server);
     return server;
   }
 
@@ -176,7 +150,7 @@ public final class TestCluster implements AutoCloseable {
   public static ConditionFactory await() {
     return Awaitility.await()
         .atMost(PATIENCE)
-        .pollInterval((polls, _) -> Duration.ofMillis(Math.clamp(polls / 5, 2, 25)))
+        .pollInterval((polls, _) -> Duration.ofMillis(Math.clamp(2L * polls, 2, 50)))
         .pollDelay(Duration.ZERO);
   }
 

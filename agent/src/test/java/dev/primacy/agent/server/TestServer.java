@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.PgBackRest;
+import dev.primacy.core.PlainServer;
+import dev.primacy.core.SharedMemoryFiles;
 import dev.primacy.core.TestPorts;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.durability.SyncStandbyGrant;
@@ -15,10 +17,8 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
-import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.PostgresTls;
-import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.process.RunningProcesses;
@@ -43,6 +43,7 @@ public final class TestServer implements AutoCloseable {
   public final LocalServerSettings config;
   final AtomicInteger ends = new AtomicInteger();
   public LocalPostgres local;
+  private final SharedMemoryFiles sharedMemory = new SharedMemoryFiles();
 
   TestServer(Path root, String name, boolean apart) throws IOException {
     this.node = new NodeId(name);
@@ -244,15 +245,14 @@ public final class TestServer implements AutoCloseable {
     }
   }
 
+  /** Returns PostgreSQL's own programs for this server. */
+  public PlainServer byHand() {
+    return new PlainServer(config.binDir(), config.dataDir(), List.of());
+  }
+
   /** Restarts the server as an operator would, without its agent. */
   public void restartByHand() throws IOException, SQLException {
-    String program = config.program("pg_ctl").toString();
-    String data = config.dataDir().toString();
-    List<String> restart = List.of(program, "restart", "-D", data, "-m", "fast", "-l", "/dev/null");
-    EffectOutcome outcome = EffectOutcome.of(new ProgramRunner(restart).run(Deadline.in(PATIENCE)));
-    if (!(outcome instanceof EffectOutcome.Done)) {
-      throw new AssertionError(node + " does not restart: " + outcome);
-    }
+    byHand().pgCtl("restart", "-m", "fast", "-l", "/dev/null");
   }
 
   /** Kills all processes, the postmaster first, so that it cannot react. */
@@ -267,6 +267,8 @@ public final class TestServer implements AutoCloseable {
     if (running.isPresent()) {
       // Listed first, because the children of a dead postmaster can no longer be found.
       List<RunningProcesses.ProcessInfo> children = running.get().children();
+      sharedMemory.note(running.get().pid());
+      children.forEach(child -> sharedMemory.note(child.pid()));
       running.get().signal(signal);
       children.forEach(child -> Libc.kill(child.pid(), signal));
     }
@@ -276,5 +278,6 @@ public final class TestServer implements AutoCloseable {
   public void close() {
     local.perform(new LocalEffect.Stop());
     local.close();
+    sharedMemory.remove();
   }
 }

@@ -19,9 +19,6 @@ import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.wal.OrderedTimeline;
 import dev.primacy.core.wal.Timeline;
-import dev.primacy.os.Deadline;
-import dev.primacy.os.ProgramRunner;
-import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -201,16 +198,12 @@ class TimelineWatchIT {
     copy.does(new LocalEffect.Stop());
     Path data = copy.config.dataDir();
     Files.move(data.resolve("standby.signal"), data.resolve("recovery.signal"));
-    List<String> start =
-        List.of(
-            copy.config.program("pg_ctl").toString(),
+    copy.byHand()
+        .pgCtl(
             "start",
-            "-D" + data,
             "-l" + copy.config.serverLog(),
             "-o",
             "-c restore_command='" + restoreCommand() + "'");
-    assertThat(EffectOutcome.of(new ProgramRunner(start).run(Deadline.in(TestServer.PATIENCE))))
-        .isEqualTo(EffectOutcome.DONE);
     await(primary, () -> copy.sql("select pg_is_in_recovery()").equals("f"));
     assertThat(copy.sql("select to_regclass('public.newest') is not null"))
         .as(copy.log())

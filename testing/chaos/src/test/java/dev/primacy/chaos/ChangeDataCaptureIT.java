@@ -4,14 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.Phase;
+import dev.primacy.core.PlainServer;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.NodePostgres;
 import dev.primacy.operatorclient.ConnectionString;
-import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.process.Libc;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
@@ -32,6 +31,7 @@ class ChangeDataCaptureIT {
   private final ChaosCluster cluster = CLUSTER.cluster();
   private final Path subscriber =
       cluster.plan().nodes().getFirst().stateDir().resolveSibling("subscriber");
+  private final PlainServer subscriberServer = new HandMadeCluster(cluster).server(subscriber);
 
   @AfterEach
   void stopSubscriber() {
@@ -119,16 +119,12 @@ class ChangeDataCaptureIT {
   }
 
   private void subscribe() {
-    var _ =
-        run(
-            "initdb",
-            "--no-sync",
-            "-D" + subscriber,
-            "-clisten_addresses=",
-            "-cunix_socket_directories=" + subscriber,
-            "-cwal_retrieve_retry_interval=200ms",
-            "-cwal_receiver_status_interval=1s");
-    var _ = run("pg_ctl", "start", "-D" + subscriber, "-l" + subscriber.resolve("log"));
+    subscriberServer.initdb(
+        "-clisten_addresses=",
+        "-cunix_socket_directories=" + subscriber,
+        "-cwal_retrieve_retry_interval=200ms",
+        "-cwal_receiver_status_interval=1s");
+    subscriberServer.pgCtl("start");
     var _ = onPrimary("create publication writes for table acknowledged_writes");
     ConnectionString target = cluster.connectionString();
     // Without a primary key, so that a row that comes twice is seen twice.
@@ -157,16 +153,9 @@ class ChangeDataCaptureIT {
   }
 
   private String onSubscriber(String sql) {
-    return run("psql", "-XqAt", "-h" + subscriber, "-dpostgres", "-c" + sql);
-  }
-
-  private String run(String program, String... arguments) {
-    List<String> command = new ArrayList<>(List.of(arguments));
-    command.addFirst(cluster.plan().binDir().resolve(program).toString());
-    ProgramRunner.Ended ended =
-        ProgramRunner.run(cluster.plan().user().run(command), "", RealCluster.SOON);
-    assertThat(ended.succeeded()).as(ended.output()).isTrue();
-    return ended.output().strip();
+    return subscriberServer
+        .execute("psql", List.of("-XqAt", "-h" + subscriber, "-dpostgres", "-c" + sql))
+        .strip();
   }
 
   private void primacy(String... arguments) {

@@ -3,6 +3,7 @@ package dev.primacy.chaos;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.PlainServer;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
@@ -68,25 +69,15 @@ record HandMadeCluster(ChaosCluster cluster) {
   }
 
   void initdb(NodeId node) {
-    run(program("initdb"), "-D", data(node).toString(), "--no-sync", "--wal-segsize=1");
-    if (run(program("pg_controldata"), data(node).toString())
-        .matches("(?s).*checksum version: +1.*")) {
-      run(program("pg_checksums"), "--disable", "--no-sync", data(node).toString());
-    }
+    server(data(node)).initdb();
   }
 
   /** Every such standby has the application name walreceiver. */
   void makeStandby(NodeId node, NodeId primary) throws IOException {
-    run(
-        program("pg_basebackup"),
-        "-D",
-        data(node).toString(),
-        "-R",
-        "-c",
-        "fast",
-        "--no-sync",
-        "-d",
-        "host=127.0.0.1 user=replicator port=" + cluster.plan().node(primary).postgres().port());
+    server(data(node))
+        .copyFrom(
+            "host=127.0.0.1 user=replicator port="
+                + cluster.plan().node(primary).postgres().port());
     configure(node, "");
     pgCtl(node, "start");
   }
@@ -112,14 +103,8 @@ record HandMadeCluster(ChaosCluster cluster) {
     Files.writeString(file, Files.readString(file).replaceAll("(?m)^ +(parameters|hba):.*\n", ""));
   }
 
-  void pgCtl(NodeId node, String action) {
-    run(
-        program("pg_ctl"),
-        action,
-        "-D",
-        data(node).toString(),
-        "-l",
-        data(node).resolveSibling("by-hand.log").toString());
+  void pgCtl(NodeId node, String... arguments) {
+    server(data(node)).pgCtl(arguments);
   }
 
   /** Returns what an agent could change. PostgreSQL itself writes below the data directory. */
@@ -159,8 +144,8 @@ record HandMadeCluster(ChaosCluster cluster) {
     return cluster.plan().nodes().getFirst().directory().resolve("archive");
   }
 
-  private String program(String name) {
-    return cluster.plan().binDir().resolve(name).toString();
+  PlainServer server(Path dataDir) {
+    return new PlainServer(cluster.plan().binDir(), dataDir, cluster.plan().user().prefix());
   }
 
   private String run(String... command) {

@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.UserPrincipal;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.stream.Stream;
@@ -67,22 +66,9 @@ final class NewHost {
   }
 
   /** A database that some other cluster made. */
-  NewHost withForeignDatabase() throws IOException, InterruptedException {
+  NewHost withForeignDatabase() throws IOException {
     var _ = givenAway();
-    List<String> command = new ArrayList<>(cluster.plan().user().prefix());
-    command.add(cluster.plan().binDir().resolve("initdb").toString());
-    command.addAll(List.of("--no-sync", "--auth=scram-sha-256", "--pwfile"));
-    command.add(config().toString()); // any file will do: no client logs in
-    command.add("--pgdata=" + data());
-    int exit =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-            .start()
-            .waitFor();
-    if (exit != 0) {
-      throw new AssertionError("initdb exited with " + exit);
-    }
+    new HandMadeCluster(cluster).server(data()).initdb();
     return this;
   }
 

@@ -5,13 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
-import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -220,17 +218,6 @@ class PauseIT {
   }
 
   private void pgCtl(NodeId node, String... arguments) {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                cluster.plan().binDir().resolve("pg_ctl").toString(),
-                "-D",
-                data(node).toString(),
-                "-l",
-                "/dev/null"));
-    command.addAll(List.of(arguments));
-    ProgramRunner.Ended ended =
-        ProgramRunner.run(cluster.plan().user().run(command), "", RealCluster.SOON);
-    assertThat(ended.succeeded()).as(ended.output()).isTrue();
+    new HandMadeCluster(cluster).pgCtl(node, arguments);
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.OperationRecord;
+import dev.primacy.core.SharedMemoryFiles;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalClusterLayout;
@@ -83,6 +84,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   private final boolean hasTls;
   private final StorageSetup storageSetup;
   private Optional<ClusterUnderTest> testbed = Optional.empty();
+  private final SharedMemoryFiles sharedMemory = new SharedMemoryFiles();
   private int failures;
   private boolean startsNodes = true;
   private Optional<Path> programs = PostgresPrograms.find();
@@ -194,6 +196,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
     storageSetup.build(cluster());
     if (startsNodes) {
       cluster().start(START, System.out::println);
+      noteSharedMemory();
     } else {
       cluster().plan().managers().forEach(manager -> cluster().startManager(manager.id()));
     }
@@ -257,6 +260,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   private void stop() {
     testbed.ifPresent(running -> {
       running.close();
+      sharedMemory.remove();
       storageSetup.remove();
       if (failures == 0) {
         running.cluster().removeFiles(); // otherwise the logs are wanted
@@ -308,7 +312,15 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   }
 
   ClusterStatus awaitSteady() {
-    return cluster().awaitSteady(RECOVERY_TIMEOUT, System.out::println);
+    ClusterStatus status = cluster().awaitSteady(RECOVERY_TIMEOUT, System.out::println);
+    noteSharedMemory();
+    return status;
+  }
+
+  private void noteSharedMemory() {
+    cluster().plan().nodes().stream()
+        .flatMap(node -> cluster().server(node.id()).processes().stream())
+        .forEach(process -> sharedMemory.note(process.pid()));
   }
 
   NodeId primary() {
