@@ -13,11 +13,12 @@ import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Finds out what a configuration of the cluster would mean for this node. It changes nothing. */
@@ -27,30 +28,26 @@ public record ConfigurationCheck(LocalInstance instance) {
   private static final String FULL_PAGES = "full_page_writes";
 
   /** Returns why this node cannot use the configuration. */
-  Optional<String> problem(ClusterConfiguration configuration) {
+  List<String> findProblems(ClusterConfiguration configuration) {
     LocalServerSettings wanted = instance.hostSettings().in(configuration);
-    Optional<String> conflict =
-        OwnedParameters.conflicts(wanted).stream()
-            .findFirst()
-            .map(c -> "parameters.%s %s (%s)".formatted(c.parameter(), c.reason(), c.hint()));
     try {
-      Optional<String> problem =
-          conflict.isPresent() ? conflict : TrialStart.problem(OwnedParameters.removedFrom(wanted));
-      return problem.isPresent() ? problem : CertificateChange.problem(instance.config(), wanted);
+      List<String> problems = new ArrayList<>(TrialStart.findProblems(wanted));
+      if (problems.stream().noneMatch(problem -> problem.startsWith("parameters.ssl"))) {
+        CertificateChange.problem(instance.config(), wanted).ifPresent(problems::add);
+      }
+      return problems;
     } catch (IOException e) {
-      return Optional.of(failed(e));
+      return List.of(failed(e));
     }
   }
 
   /** Returns the answer for an operator who wants to change to this configuration. */
   public ConfigurationChecked of(ClusterConfiguration proposed) {
-    ConfigurationChecked.Builder answer = ConfigurationChecked.newBuilder();
-    Optional<String> problem = problem(proposed);
+    var answer = ConfigurationChecked.newBuilder().addAllProblems(findProblems(proposed));
     try {
-      return (problem.isPresent() ? answer.setProblem(problem.get()) : addEffects(proposed, answer))
-          .build();
+      return (answer.getProblemsCount() > 0 ? answer : addEffects(proposed, answer)).build();
     } catch (IOException e) {
-      return answer.setProblem(failed(e)).build();
+      return answer.addProblems(failed(e)).build();
     }
   }
 
@@ -77,9 +74,18 @@ public record ConfigurationCheck(LocalInstance instance) {
     needRestart.add(FULL_PAGES);
     needRestart.retainAll(changed);
     if (!needRestart.isEmpty()) {
-      runningValues().stream()
-          .filter(after.entrySet()::contains)
-          .forEach(same -> needRestart.remove(same.getKey()));
+      // Without a configured value, the agent switches full pages on, whatever the files say.
+      Map<String, String> next = new TreeMap<>(after);
+      next.putIfAbsent(FULL_PAGES, "on");
+      for (var running : runningValues()) {
+        String name = running.getKey();
+        if (needRestart.contains(name)
+            && running
+                .getValue()
+                .equals(ParameterCheck.computeValue(host.with(next, host.hba()), name))) {
+          needRestart.remove(name);
+        }
+      }
     }
     for (String name : changed) {
       if (overriding.containsKey(name)) {
@@ -91,12 +97,16 @@ public record ConfigurationCheck(LocalInstance instance) {
     return answer;
   }
 
-  /** Returns the parameters as SHOW prints them; none if the server does not answer at once. */
+  /**
+   * Returns the parameters in force; none if the server does not answer at once. One that
+   * PostgreSQL has computed also occurs with its default, such as -1.
+   */
   private List<Map.Entry<String, String>> runningValues() {
     try (SuperuserSession session =
         SuperuserSession.open(instance.config(), instance.config().times().observation())) {
       return session.query(
-          "select name, coalesce(current_setting(name), '') from pg_settings",
+          "select name, coalesce(reset_val, '') from pg_settings union"
+              + " select name, coalesce(boot_val, '') from pg_settings where source = 'default'",
           row -> Map.entry(row.getString(1), row.getString(2)));
     } catch (SQLException e) {
       return List.of();

@@ -108,7 +108,8 @@ public final class ReceivedConfiguration implements AutoCloseable {
   public void update() {
     checking.lock();
     try {
-      unused().ifPresent(next -> checked(next, new ConfigurationCheck(instance).problem(next)));
+      unused()
+          .ifPresent(next -> checked(next, new ConfigurationCheck(instance).findProblems(next)));
       save();
       publish(); // only now, so that a restarted agent does not go back
     } finally {
@@ -120,7 +121,8 @@ public final class ReceivedConfiguration implements AutoCloseable {
     return newest.equals(usable) ? Optional.empty() : Optional.of(newest);
   }
 
-  private synchronized void checked(ClusterConfiguration next, Optional<String> found) {
+  private synchronized void checked(ClusterConfiguration next, List<String> problems) {
+    Optional<String> found = problems.stream().reduce((some, more) -> some + "; " + more);
     if (!next.equals(newest)) {
       return;
     }

@@ -225,7 +225,7 @@ class TakeOverIT {
             .hasMessageContaining("rejects");
       }
       assertThat(b.sql("show primary_conninfo")).contains("sslmode='require'");
-      assertThat(a.local.check(a.config.cluster()).getProblem()).isEmpty();
+      assertThat(a.local.check(a.config.cluster()).getProblemsList()).isEmpty();
     }
   }
 

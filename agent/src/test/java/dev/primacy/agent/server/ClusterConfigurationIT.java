@@ -82,8 +82,59 @@ class ClusterConfigurationIT {
             Map.entry("ident=map app", "missing entry"));
     assertThat(mistakes.entrySet())
         .allSatisfy(mistake ->
-            assertThat(server.local.check(version(2, mistake.getKey())).getProblem())
+            assertThat(server.local.check(version(2, mistake.getKey())).getProblemsList())
+                .singleElement()
+                .asString()
                 .contains(mistake.getValue()));
+  }
+
+  @Test
+  void aCheckNamesAllMistakesAtOnce() throws Exception {
+    TestServer server = cluster.primary("a");
+    String pasted =
+        String.join(
+            ";",
+            "port=1",
+            "synchronous_commit=off",
+            "wal_level=minimal",
+            "checkpoint_segments=32",
+            "lc_time=xx_XX",
+            "work_mem=much",
+            "max_connections=2",
+            "shared_preload_libraries=nosuch,auto_explain,neither",
+            "auto_explain.log_analyze=7",
+            "logging_collector=on",
+            "log_directory=/no/such",
+            "ssl=on",
+            "ssl_cert_file=/no/ssl/a.pem",
+            "ssl_key_file=/no/ssl/a.key",
+            "unix_socket_group=nogroupatall",
+            "hba=hostssl all all 10.0.0.0/99 md5",
+            "ident=map /( app");
+    server.local.reconfigure(server.config.with(Map.of(), List.of()));
+
+    List<String> problems = server.local.check(version(2, pasted)).getProblemsList();
+
+    assertThat(problems)
+        .map(problem -> problem.replace("parameters.", "").split("[: ]", 2)[0])
+        .containsExactlyInAnyOrder(
+            "port",
+            "synchronous_commit",
+            "wal_level",
+            "checkpoint_segments",
+            "lc_time",
+            "work_mem",
+            "max_connections",
+            "shared_preload_libraries",
+            "shared_preload_libraries",
+            "auto_explain.log_analyze",
+            "log_directory",
+            "ssl_cert_file",
+            "ssl_key_file",
+            "unix_socket_group",
+            "hba",
+            "ident");
+    assertThat(problems.toString()).contains("max_wal_size", "install this locale");
   }
 
   @Test
@@ -93,18 +144,22 @@ class ClusterConfigurationIT {
     server.does(new CreateDatabaseCluster(1));
     server.does(new LocalEffect.LoadRule(2, DurabilityRule.NONE_REQUIRED));
     server.execute("select pg_create_physical_replication_slot('backup')");
-    assertThat(server.local.check(version(3, "work_mem=5MB")).getProblem()).isEmpty();
+    assertThat(server.local.check(version(3, "work_mem=5MB")).getProblemsList()).isEmpty();
 
     server.execute("select pg_create_logical_replication_slot('changes', 'pgoutput')");
-    assertThat(server.local.check(version(3, "work_mem=5MB")).getProblem())
+    assertThat(server.local.check(version(3, "work_mem=5MB")).getProblemsList())
+        .singleElement()
+        .asString()
         .contains("changes needs wal_level=logical");
     assertThat(
             server
                 .local
                 .check(version(3, "wal_level=logical;max_replication_slots=1"))
-                .getProblem())
+                .getProblemsList())
+        .singleElement()
+        .asString()
         .contains("there are 2 slots");
-    assertThat(server.local.check(version(3, "wal_level=logical;huge_pages=try")).getProblem())
+    assertThat(server.local.check(version(3, "wal_level=logical;huge_pages=try")).getProblemsList())
         .isEmpty();
   }
 
@@ -117,11 +172,11 @@ class ClusterConfigurationIT {
         server.local.check(
             version(
                 2,
-                "work_mem=6MB;shared_buffers=20MB;wal_level=hot_standby;fsync=true;hot_standby=on;password_encryption=scram-sha-256;listen_addresses=localhost;include_dir=conf.d;logging_collector=on;max_files_per_process=1000;port=%d;data_directory=%s/"
+                "work_mem=6MB;shared_buffers=20MB;wal_level=hot_standby;fsync=true;hot_standby=on;password_encryption=scram-sha-256;listen_addresses=localhost;include_dir=conf.d;logging_collector=on;max_files_per_process=1000;track_commit_timestamp=false;wal_buffers=-1;track_activity_query_size=1024;port=%d;data_directory=%s/"
                     .formatted(server.config.listen().port(), server.config.dataDir())));
 
-    assertThat(checked.getProblem()).isEmpty();
-    assertThat(checked.getNeedsRestartList()).containsExactly("logging_collector", "wal_level");
+    assertThat(checked.getProblemsList()).isEmpty();
+    assertThat(checked.getNeedsRestartList()).containsExactly("logging_collector");
     assertThat(checked.getOverriddenList())
         .containsExactly(
             "shared_buffers is overridden by the host's file",

@@ -37,11 +37,9 @@ class ParameterCheckIT {
         });
     assertThat(ParameterCheck.refusals(TestServer.programs(), Map.of("wrok_mem", "1")))
         .containsExactly(
-            new Refusal("wrok_mem", "unrecognized configuration parameter \"wrok_mem\"", ""));
-  }
-
-  @Test
-  void knowsTheNamesOfAllParameters() throws IOException {
-    assertThat(ParameterCheck.names(TestServer.programs())).contains("work_mem", "port");
+            new Refusal(
+                "wrok_mem",
+                "unrecognized configuration parameter \"wrok_mem\"",
+                "did you mean work_mem?"));
   }
 }

@@ -212,9 +212,12 @@ class PostgresTlsIT {
       String own = "ssl=on;ssl_cert_file=%1$s;ssl_key_file=%1$s".formatted(file);
       String withCa = own + ";ssl_ca_file=" + other.directory().resolve(TlsFiles.ROOTS);
 
-      assertThat(a.local.check(ClusterConfigurationIT.version(2, own)).getProblem())
+      assertThat(a.local.check(ClusterConfigurationIT.version(2, own)).getProblemsList())
+          .singleElement()
+          .asString()
           .contains("standbys would refuse", "does not trust");
-      assertThat(a.local.check(ClusterConfigurationIT.version(2, withCa)).getProblem()).isEmpty();
+      assertThat(a.local.check(ClusterConfigurationIT.version(2, withCa)).getProblemsList())
+          .isEmpty();
     }
   }
 

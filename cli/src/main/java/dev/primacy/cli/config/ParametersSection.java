@@ -1,6 +1,5 @@
 package dev.primacy.cli.config;
 
-import dev.primacy.core.document.SpellingSuggestion;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.OwnedParameters;
 import dev.primacy.postgres.config.ParameterCheck;
@@ -65,7 +64,7 @@ final class ParametersSection {
   private void askPostgres(Path binDir, Map<String, String> values) {
     try {
       for (ParameterCheck.Refusal refusal : ParameterCheck.refusals(binDir, values)) {
-        report(refusal.parameter(), "PostgreSQL says: " + refusal.reason(), fix(refusal, binDir));
+        report(refusal.parameter(), "PostgreSQL says: " + refusal.reason(), refusal.hint());
       }
     } catch (IOException e) {
       findings.add(
@@ -74,17 +73,6 @@ final class ParametersSection {
           "PostgreSQL cannot check its parameters: " + FailureText.of(e),
           "remove the cause");
     }
-  }
-
-  private static String fix(ParameterCheck.Refusal refusal, Path binDir) throws IOException {
-    if (!refusal.hint().isEmpty()) {
-      return refusal.hint();
-    }
-    return refusal.reason().startsWith("unrecognized")
-        ? SpellingSuggestion.closest(refusal.parameter(), ParameterCheck.names(binDir))
-            .map(close -> "did you mean " + close + "?")
-            .orElse("correct or remove it")
-        : "correct the value";
   }
 
   private void report(String name, String what, String fix) {

@@ -49,6 +49,12 @@ abstract class ChangeCommand extends FormattedCommand {
     ChangeConfigurationResponse checked =
         managers.query(
             o -> o.withDeadlineAfter(CHECK_SECONDS, TimeUnit.SECONDS).changeConfiguration(trial));
+    int mistakes = checked.getProblemsCount();
+    if (mistakes > 0) {
+      throw DocumentReader.mistake(
+          (mistakes == 1 ? "" : "there are " + mistakes + " mistakes\n  ")
+              + String.join("\n  ", checked.getProblemsList()));
+    }
     if (dryRun || !checked.getChanged()) {
       report(checked, description(checked));
       return;

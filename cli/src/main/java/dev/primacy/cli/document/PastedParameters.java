@@ -2,9 +2,8 @@ package dev.primacy.cli.document;
 
 import dev.primacy.core.document.ConfigurationKeys;
 import dev.primacy.core.document.Setting;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -18,23 +17,28 @@ final class PastedParameters {
 
   private PastedParameters() {}
 
-  /** As in PostgreSQL, the last line for a parameter counts. */
+  /**
+   * As in PostgreSQL, the last line for a parameter counts. A line that cannot be read stays
+   * without a value, so that the managers report it with all other mistakes.
+   */
   static List<Setting> read(List<Setting> lines) {
-    Map<String, Setting> byKey = new LinkedHashMap<>();
+    List<Setting> settings = new ArrayList<>();
     for (Setting line : lines) {
       Matcher parts = LINE.matcher(line.values().getFirst());
-      if (!parts.matches()) {
-        throw DocumentReader.mistake(
-            line.problem("this is not a line of postgresql.conf; write name = 'value'"));
+      if (parts.matches()) {
+        Setting parameter =
+            new Setting(
+                ConfigurationKeys.PARAMETERS + parts.group(1),
+                List.of(unquoted(parts.group(2))),
+                line.place());
+        settings.removeIf(earlier ->
+            earlier.key().equals(parameter.key()) && !parts.group(1).startsWith("include"));
+        settings.add(parameter);
+      } else {
+        settings.add(new Setting(line.key(), List.of(), line.place()));
       }
-      Setting parameter =
-          new Setting(
-              ConfigurationKeys.PARAMETERS + parts.group(1),
-              List.of(unquoted(parts.group(2))),
-              line.place());
-      byKey.put(parameter.key(), parameter);
     }
-    return List.copyOf(byKey.values());
+    return List.copyOf(settings);
   }
 
   /** Returns what a value in single quotes stands for, and any other value as it is. */

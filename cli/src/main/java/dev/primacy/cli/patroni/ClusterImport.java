@@ -327,7 +327,7 @@ final class ClusterImport {
   private static List<String> problems(Setting setting) {
     return new ConfigurationEdit(List.of(setting), List.of(), false)
                 .applyTo(ClusterConfiguration.DEFAULT, false)
-            instanceof ConfigurationEdit.Result.Invalid(List<String> problems)
+            instanceof ConfigurationEdit.Result.Invalid(List<String> problems, _)
         ? problems
         : List.of();
   }

@@ -51,9 +51,9 @@ final class DocumentReaderTest {
   void pastedTextIsReadAsPostgresReadsItAndKeepsItsLineNumbers() {
     assertThat(DocumentReader.text("f", PASTED).settings())
         .containsExactly(
-            new Setting("parameters.work_mem", List.of("2MB"), "f:7"),
             new Setting("parameters.datestyle", List.of("iso, mdy"), "f:4"),
             new Setting("parameters.log_line_prefix", List.of("%m # it's 'A "), "f:6"),
+            new Setting("parameters.work_mem", List.of("2MB"), "f:7"),
             new Setting("hba", List.of("local all app peer"), "f:10"));
   }
 
@@ -105,7 +105,6 @@ final class DocumentReaderTest {
           hba: []/hba: []                ; f:2: hba: is written twice
           a: b/ c: d                     ; f:2: this is not valid YAML
           version: new                   ; f:1: version: write the number
-          parameters: |/  a = 1/  b = 1 2; f:3: parameters: this is not a line of postgresql.conf
           parameters: >/  a = 1 # b      ; write | instead
           a: &a {b: *a}                  ; this is not a key
           """)
@@ -113,6 +112,31 @@ final class DocumentReaderTest {
     assertThatThrownBy(() -> read(lines.replace('/', '\n')))
         .isInstanceOf(CommandFailure.class)
         .hasMessageContaining(message);
+  }
+
+  @Test
+  void allMistakesOfAPastedFileAreToldInTheOrderOfItsLines() {
+    String pasted =
+        """
+        parameters: |
+          port = 1
+          search_path = a, b
+          pre_auth_delay = 5
+          work_mem = much
+          datestyle = 'iso
+        """;
+    var edit = new ConfigurationEdit(DocumentReader.text("f", pasted).settings(), List.of(), true);
+
+    var invalid =
+        (ConfigurationEdit.Result.Invalid) edit.applyTo(ClusterConfiguration.DEFAULT, true);
+
+    assertThat(invalid.rest().postgres().parameters()).containsOnlyKeys("port", "work_mem");
+    assertThat(
+            edit.mergeProblems(
+                invalid.problems(),
+                List.of("on a: parameters.work_mem: bad", "on a: parameters.port: bad")))
+        .map(problem -> problem.substring(0, 3))
+        .containsExactly("f:2", "f:3", "f:4", "f:5", "f:6");
   }
 
   @Test

@@ -6,11 +6,13 @@ import static dev.primacy.core.document.ConfigurationKeys.STANDBYS;
 
 import dev.primacy.core.cluster.ClusterConfiguration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * What an operator wants to change. The leader applies it to the newest configuration, so edits of
@@ -44,8 +46,8 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
     /** The next version, or the same configuration if the edit changes nothing. */
     record Valid(ClusterConfiguration configuration) implements Result {}
 
-    /** One message for each mistake. */
-    record Invalid(List<String> problems) implements Result {}
+    /** One message for each mistake, and the rest of the edit, in which the nodes may find more. */
+    record Invalid(List<String> problems, ClusterConfiguration rest) implements Result {}
   }
 
   /**
@@ -57,16 +59,19 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
     document.reset(key -> replacesAll && !(hasDatabase && key.startsWith(INITDB)));
     unsetKeys(document, problems);
     setKeys(document, problems);
-    if (problems.isEmpty()) {
-      zoneProblem(document).ifPresent(problems::add);
-      sizeProblem(document).ifPresent(problems::add);
-    }
+    zoneProblem(document).ifPresent(problems::add);
+    Optional<String> tooLarge = sizeProblem(document);
+    tooLarge.ifPresent(problems::add);
     if (hasDatabase) {
       problems.addAll(initdbProblems(new ConfigurationDocument(current), document));
     }
     return problems.isEmpty()
         ? new Result.Valid(current.changedTo(document.policy(), document.postgres()))
-        : new Result.Invalid(List.copyOf(problems));
+        : new Result.Invalid(
+            List.copyOf(problems),
+            tooLarge.isPresent()
+                ? current
+                : current.changedTo(current.policy(), document.postgres()));
   }
 
   /** Returns a message about a key, with its file and line if this edit has them. */
@@ -74,10 +79,22 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
     return written(key).orElse(Setting.of(key)).problem(what);
   }
 
+  /** Returns the managers' and the nodes' messages as one list, in the order of the file. */
+  public List<String> mergeProblems(List<String> ofManagers, List<String> ofNodes) {
+    return Stream.concat(ofManagers.stream(), ofNodes.stream().map(this::withPlace))
+        .sorted(Comparator.comparingInt(this::findPosition))
+        .toList();
+  }
+
+  private int findPosition(String message) {
+    return (int)
+        set.stream().takeWhile(setting -> !message.startsWith(setting.place() + ": ")).count();
+  }
+
   /**
    * Puts the file and line before a message of a node, if it names a parameter or quotes a line.
    */
-  public String withPlace(String message) {
+  private String withPlace(String message) {
     return set.stream()
         .filter(setting -> !setting.place().isEmpty() && isAbout(message, setting))
         .findFirst()
@@ -88,7 +105,7 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
   private static boolean isAbout(String message, Setting setting) {
     return ConfigurationKeys.hasLines(setting.key())
         ? setting.values().stream().anyMatch(line -> message.contains("'" + line + "'"))
-        : message.contains(setting.key() + ":") || message.contains(setting.key() + " ");
+        : message.contains(setting.key() + ":");
   }
 
   private Optional<Setting> written(String key) {
@@ -129,6 +146,10 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
 
   private static Optional<String> mistake(Setting setting, boolean isRepeated) {
     Optional<ValueType> type = ConfigurationKeys.typeOf(setting.key());
+    if (setting.key().equals("parameters") && !setting.place().isEmpty()) {
+      return Optional.of(
+          "this line sets no parameter; write name = 'value' in pasted text, and otherwise NAME: VALUE");
+    }
     if (type.isEmpty()) {
       return Optional.of(ConfigurationKeys.whyUnknown(setting.key()));
     }

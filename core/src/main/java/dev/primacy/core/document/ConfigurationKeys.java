@@ -43,6 +43,7 @@ public final class ConfigurationKeys {
   public static final List<String> SECTIONS =
       List.of("failover", "synchronous", "backup", "clone", "parameters", "initdb");
 
+  private static final int SPARE_WAL_SENDERS = 5;
   private static final Duration DAY = Duration.ofDays(1);
   private static final Pattern PARAMETER =
       Pattern.compile("parameters(\\.[a-z_][a-z0-9_]{0,62}){1,4}");
@@ -163,6 +164,17 @@ public final class ConfigurationKeys {
           "would bring unchecked settings to all nodes at once; write them here, or include them in the hosts' files");
     }
     return Optional.empty();
+  }
+
+  /** Says so if {@code max_wal_senders} is set, and leaves too few spare connections. */
+  public static Optional<String> adviseOnWalSenders(Map<String, String> parameters, int standbys) {
+    String value = parameters.getOrDefault("max_wal_senders", "");
+    int needed = standbys + SPARE_WAL_SENDERS;
+    return value.matches("\\d{1,6}") && Integer.parseInt(value) < needed
+        ? Optional.of(
+            "is %s, but clones and the agents need %d more than the standbys and backups; write %d or more"
+                .formatted(value, SPARE_WAL_SENDERS, Math.max(10, needed)))
+        : Optional.empty();
   }
 
   private static boolean isParameter(String key, String... names) {

@@ -3,6 +3,7 @@ package dev.primacy.manager.operator;
 import dev.primacy.api.v1.ConfigurationChecked;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.document.ConfigurationKeys;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.agents.AgentStreams;
@@ -60,12 +61,15 @@ record ChecksByNodes(List<String> problems, List<String> notes) {
         .filter(node -> !answers.containsKey(node))
         .forEach(node ->
             notes.add(node + " does not answer; it checks and applies the change when it is back"));
+    Optional<String> senders =
+        ConfigurationKeys.adviseOnWalSenders(
+            next.postgres().parameters(), state.nodes().size() - 1);
+    senders.ifPresent(advice -> notes.add("max_wal_senders " + advice));
     if (state.nodes().size() == 0) {
       notes.add(
           "there is no node yet whose PostgreSQL could check this; each one does when it joins");
     }
-    return new ChecksByNodes(
-        byText(answers, a -> Stream.of(a.getProblem()).filter(text -> !text.isEmpty())), notes);
+    return new ChecksByNodes(byText(answers, a -> a.getProblemsList().stream()), notes);
   }
 
   /** Returns each text once, with all nodes that have said it. */

@@ -68,19 +68,25 @@ final class ConfigurationHandler {
             ConfigurationMapper.readSettings(request.getSettingsList()),
             request.getUnsetList(),
             request.getReplaceAll());
-    ClusterConfiguration next = valid(edit.applyTo(current, state.hasHadPrimary()));
+    ConfigurationEdit.Result result = edit.applyTo(current, state.hasHadPrimary());
     var answer =
         ChangeConfigurationResponse.newBuilder()
             .setCluster(request.getCluster())
             .setVersion(current.version());
+    if (result instanceof ConfigurationEdit.Result.Invalid(var problems, var rest)) {
+      return reject(
+          request,
+          answer,
+          edit.mergeProblems(problems, ChecksByNodes.of(view, rest, agents).problems()));
+    }
+    ClusterConfiguration next = valid(result);
     if (next.equals(current)) {
       return answer.setSummary("nothing to change").build();
     }
     requireWritesToContinue(view, next.policy());
     ChecksByNodes checks = ChecksByNodes.of(view, next, agents);
     if (!checks.problems().isEmpty()) {
-      throw refusal(
-          Refusal.Reason.BAD_MESSAGE, checks.problems().stream().map(edit::withPlace).toList());
+      return reject(request, answer, edit.mergeProblems(List.of(), checks.problems()));
     }
     answer.addAllNotes(checks.notes());
     if (state.isObserved()) {
@@ -103,6 +109,17 @@ final class ConfigurationHandler {
         .setVersion(next.version())
         .setSummary("version " + next.version() + ": " + diff.summary())
         .build();
+  }
+
+  /** A refusal is cut after some lines, so a dry run gets the mistakes as its answer. */
+  private static ChangeConfigurationResponse reject(
+      ChangeConfigurationRequest request,
+      ChangeConfigurationResponse.Builder answer,
+      List<String> problems) {
+    if (!request.getDryRun()) {
+      throw refusal(Refusal.Reason.BAD_MESSAGE, problems);
+    }
+    return answer.addAllProblems(problems).setSummary("the change has mistakes").build();
   }
 
   private void requireWritesToContinue(ClusterView view, Policy next) {
@@ -134,7 +151,7 @@ final class ConfigurationHandler {
   static ClusterConfiguration valid(ConfigurationEdit.Result result) {
     return switch (result) {
       case ConfigurationEdit.Result.Valid(var configuration) -> configuration;
-      case ConfigurationEdit.Result.Invalid(var problems) ->
+      case ConfigurationEdit.Result.Invalid(var problems, _) ->
           throw refusal(Refusal.Reason.BAD_MESSAGE, problems);
     };
   }

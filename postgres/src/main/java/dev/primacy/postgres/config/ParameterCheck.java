@@ -1,8 +1,10 @@
 package dev.primacy.postgres.config;
 
+import dev.primacy.core.document.SpellingSuggestion;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -23,7 +26,7 @@ import java.util.regex.Pattern;
  */
 public final class ParameterCheck {
 
-  /** What PostgreSQL says about one parameter, and its hint; empty if it gives none. */
+  /** What PostgreSQL says about one parameter, and what to do. */
   public record Refusal(String parameter, String reason, String hint) {}
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -31,6 +34,27 @@ public final class ParameterCheck {
       Pattern.compile(".*?LOG: +(.*parameter (?:name )?\"([^\"]+)\".*)");
   private static final Pattern PLACE = Pattern.compile(" in file \".*\" line \\d+");
   private static final Pattern HINT = Pattern.compile(".*?(?:HINT|DETAIL): +(.*)");
+
+  private static final Map<String, String> SUCCESSORS =
+      Map.of(
+          "checkpoint_segments",
+          "max_wal_size",
+          "wal_keep_segments",
+          "wal_keep_size",
+          "unix_socket_directory",
+          "unix_socket_directories",
+          "force_parallel_mode",
+          "debug_parallel_query",
+          "min_parallel_relation_size",
+          "min_parallel_table_scan_size",
+          "replication_timeout",
+          "wal_sender_timeout",
+          "vacuum_defer_cleanup_age",
+          "hot_standby_feedback");
+  // A similar name would mislead for these.
+  private static final Pattern REMOVED =
+      Pattern.compile(
+          "stats_temp_directory|old_snapshot_threshold|db_user_namespace|trace_recovery_messages|operator_precedence_warning|vacuum_cleanup_index_scale_factor|replacement_sort_tuples|sql_inheritance|standby_mode|trigger_file|silent_mode|custom_variable_classes|max_fsm_.*");
 
   private final Path program;
   private final List<Refusal> refusals = new ArrayList<>();
@@ -53,12 +77,45 @@ public final class ParameterCheck {
     while (!rest.isEmpty() && check.finds(rest)) {
       check.refusals.forEach(refusal -> rest.remove(refusal.parameter()));
     }
-    return List.copyOf(check.refusals);
+    List<String> names = check.refusals.isEmpty() ? List.of() : describe(binDir, _ -> true);
+    return check.refusals.stream()
+        .map(r -> new Refusal(r.parameter(), r.reason(), suggestRemedy(r, names)))
+        .toList();
   }
 
-  /** Returns the names of the parameters that belong into a configuration file. */
-  public static List<String> names(Path binDir) throws IOException {
-    return describe(binDir, _ -> true);
+  private static String suggestRemedy(Refusal refusal, List<String> names) {
+    String name = refusal.parameter();
+    if (!refusal.hint().isEmpty()) {
+      return refusal.hint();
+    }
+    if (!refusal.reason().startsWith("unrecognized")) {
+      return name.startsWith("lc_")
+          ? "install this locale, or remove the line"
+          : "correct the value";
+    }
+    if (SUCCESSORS.containsKey(name)) {
+      return "PostgreSQL has replaced it by " + SUCCESSORS.get(name);
+    }
+    if (REMOVED.matcher(name).matches()) {
+      return "PostgreSQL no longer has it; remove the line";
+    }
+    return SpellingSuggestion.closest(name, names)
+        .map(close -> "did you mean " + close + "?")
+        .orElse("correct or remove it");
+  }
+
+  /**
+   * Returns the value that these settings give a parameter, as {@code pg_settings.reset_val} would
+   * spell it.
+   */
+  public static String computeValue(LocalServerSettings config, String name) throws IOException {
+    Map<String, String> setting =
+        Optional.ofNullable(config.parameters().get(name))
+            .or(() -> new ConfigurationFiles(config, config.dataDir()).setByOperator(name))
+            .map(value -> Map.of(name, value))
+            .orElse(Map.of());
+    List<String> lines = new ParameterCheck(config.program("postgres")).show(name, setting);
+    return lines.isEmpty() ? "" : lines.getLast();
   }
 
   /** Returns the names of the parameters that a server reads only when it starts. */
@@ -79,18 +136,24 @@ public final class ParameterCheck {
   /** Runs one check. Returns whether it has found another parameter that PostgreSQL refuses. */
   private boolean finds(SortedMap<String, String> parameters) throws IOException {
     int before = refusals.size();
+    show("port", parameters).forEach(line -> take(line, parameters));
+    return refusals.size() > before;
+  }
+
+  private List<String> show(String name, Map<String, String> parameters) throws IOException {
+    List<String> lines = new ArrayList<>();
     Path directory = Files.createTempDirectory("primacy-parameters");
     try {
       Files.writeString(directory.resolve("postgresql.conf"), HostOwnedFiles.lines(parameters));
       var _ =
-          new ProgramRunner(List.of(program.toString(), "-C", "port", "-D", directory.toString()))
+          new ProgramRunner(List.of(program.toString(), "-C", name, "-D", directory.toString()))
               .inEnglish()
-              .onLine(line -> take(line, parameters))
+              .onLine(lines::add)
               .run(Deadline.in(TIMEOUT));
     } finally {
       DurableFiles.deleteTree(directory);
     }
-    return refusals.size() > before;
+    return lines;
   }
 
   private void take(String line, SortedMap<String, String> parameters) {

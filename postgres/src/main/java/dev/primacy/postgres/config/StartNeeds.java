@@ -9,6 +9,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * What a start needs of the host and of the real data directory. A {@link TrialStart} cannot show
@@ -28,9 +29,8 @@ final class StartNeeds {
   }
 
   /** Says what a server with so much shared memory would lack. */
-  Optional<String> unmet(long megabytes) throws IOException {
-    Optional<String> lack = memory(megabytes).or(this::logDirectory);
-    return lack.isPresent() ? lack : slots();
+  List<String> unmet(long megabytes) throws IOException {
+    return Stream.of(memory(megabytes), logDirectory(), slots()).flatMap(Optional::stream).toList();
   }
 
   private Optional<String> memory(long needed) throws IOException {
@@ -43,7 +43,9 @@ final class StartNeeds {
                 .formatted(
                     needed,
                     host,
-                    huge ? " of huge pages (raise vm.nr_hugepages, or write huge_pages=try)" : ""));
+                    huge
+                        ? " of huge pages (raise vm.nr_hugepages, or write huge_pages=try)"
+                        : " (lower shared_buffers)"));
   }
 
   private static long hugeKilobytes() throws IOException {

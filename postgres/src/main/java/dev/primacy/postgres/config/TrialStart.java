@@ -1,9 +1,9 @@
 package dev.primacy.postgres.config;
 
-import dev.primacy.core.document.SpellingSuggestion;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.OwnedParameters;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.File;
 import java.io.IOException;
@@ -11,11 +11,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -26,6 +29,9 @@ import java.util.stream.Stream;
  * temporary directory that holds only a control file. That postmaster reads its settings,
  * libraries, certificates, client rules and user maps, and ends when it finds no WAL. It opens no
  * port, and the real server is not touched.
+ *
+ * <p>PostgreSQL gives up at the first mistake. So the trial is repeated without each setting that
+ * it has refused.
  */
 public final class TrialStart {
 
@@ -34,7 +40,10 @@ public final class TrialStart {
   private static final String LIBRARIES = "shared_preload_libraries";
   private static final String SOCKETS = "unix_socket_directories";
   private static final Pattern COMPLAINT =
-      Pattern.compile("(?:FATAL:|postgres:|initdb:(?: error:)?|WARNING:(?=.*parameter)) +(.*)");
+      Pattern.compile(
+          "(?:FATAL:|postgres:|initdb:(?: error:)?|WARNING:(?=.*parameter)|LOG:(?= +group )) +(.*)");
+  private static final Pattern ABOUT_TLS =
+      Pattern.compile("SSL|certificate|private key|cipher|ECDH|DH parameters");
   private static final Pattern RULE =
       Pattern.compile(
           "LOG: +(.*)\\n(?:(?:HINT|DETAIL):.*\\n)*CONTEXT: +line (\\d+) of configuration file \".*/pg_(hba|ident)\\.conf\"");
@@ -42,53 +51,62 @@ public final class TrialStart {
   private static final Pattern USER_MAP =
       Pattern.compile("LOG: +((?:invalid regular expression|missing entry|multiple values).*)");
 
-  private final LocalServerSettings config;
-  private final HostOwnedFiles files;
   private final Path directory;
   private final Deadline deadline = Deadline.in(LIMIT);
 
+  private final Set<String> problems = new LinkedHashSet<>();
+  private LocalServerSettings config;
+  private boolean isTlsRefused;
+
   private TrialStart(LocalServerSettings config, Path directory) {
     this.config = config;
-    this.files = new HostOwnedFiles(config);
     this.directory = directory;
   }
 
-  /** Returns the first reason for which PostgreSQL cannot use these settings. */
-  public static Optional<String> problem(LocalServerSettings config) throws IOException {
+  /** Returns all reasons for which Primacy or PostgreSQL cannot use these settings. */
+  public static List<String> findProblems(LocalServerSettings config) throws IOException {
     Path directory = Files.createTempDirectory("primacy-trial");
     try {
-      TrialStart trial = new TrialStart(config, directory);
-      Optional<String> problem = trial.checkValues();
-      problem = problem.isPresent() ? problem : trial.createControlFile();
-      problem = problem.isPresent() ? problem : trial.checkSizes();
-      return problem.isPresent() ? problem : trial.start();
+      return new TrialStart(config, directory).run();
     } finally {
       DurableFiles.deleteTree(directory);
     }
   }
 
-  private Optional<String> checkValues() throws IOException {
-    List<ParameterCheck.Refusal> refusals =
-        ParameterCheck.refusals(config.binDir(), config.parameters());
-    List<String> names = refusals.isEmpty() ? List.of() : ParameterCheck.names(config.binDir());
-    return refusals.stream()
-        .findFirst()
-        .map(r -> "parameters.%s: %s%s".formatted(r.parameter(), r.reason(), hint(r, names)))
-        .or(() ->
-            items(config.parameters().getOrDefault(SOCKETS, ""))
-                .filter(name -> name.startsWith("/") && !new File(name).canWrite())
-                .findFirst()
-                .map(name ->
-                    "parameters.%s: PostgreSQL cannot write to %s".formatted(SOCKETS, name)));
+  private List<String> run() throws IOException {
+    checkValues();
+    Optional<String> failure = createControlFile();
+    failure.ifPresent(problems::add);
+    if (failure.isEmpty()) {
+      checkSizes();
+      start(new HostOwnedFiles(config).clientRules());
+    }
+    return List.copyOf(problems);
   }
 
-  private static String hint(ParameterCheck.Refusal refusal, List<String> names) {
-    if (refusal.reason().startsWith("unrecognized")) {
-      return SpellingSuggestion.closest(refusal.parameter(), names)
-          .map(close -> " (did you mean " + close + "?)")
-          .orElse("");
-    }
-    return refusal.hint().isEmpty() ? "" : " (" + refusal.hint() + ")";
+  private void checkValues() throws IOException {
+    OwnedParameters.conflicts(config).forEach(this::refuse);
+    config = OwnedParameters.removedFrom(config);
+    ParameterCheck.refusals(config.binDir(), config.parameters()).forEach(this::refuse);
+    items(config.parameters().getOrDefault(SOCKETS, ""))
+        .filter(name -> name.startsWith("/") && !new File(name).canWrite())
+        .forEach(name -> report(SOCKETS, "PostgreSQL cannot write to " + name));
+  }
+
+  private void refuse(ParameterCheck.Refusal refusal) {
+    report(refusal.parameter(), refusal.reason() + "; " + refusal.hint());
+    replace(refusal.parameter(), "");
+  }
+
+  private void report(String parameter, String what) {
+    problems.add("parameters." + parameter + ": " + what);
+  }
+
+  /** Changes a parameter for the rest of the trial. An empty value removes it. */
+  private void replace(String parameter, String value) {
+    Map<String, String> rest = new TreeMap<>(config.parameters());
+    rest.compute(parameter, (_, _) -> value.isEmpty() ? null : value);
+    config = config.with(rest, config.hba());
   }
 
   /** On a node without data, this also checks the options of {@code initdb}. */
@@ -111,11 +129,11 @@ public final class TrialStart {
   /**
    * Checks the settings together. PostgreSQL computes the memory for them, but does not take it.
    */
-  private Optional<String> checkSizes() throws IOException {
+  private void checkSizes() throws IOException {
     // With large WAL files, PostgreSQL's defaults for these sizes are too small.
     SortedMap<String, String> all = new ConfigurationFiles(config, config.dataDir()).ofOtherFiles();
     all.keySet().removeIf(name -> !name.matches("m.._wal_size"));
-    all.putAll(files.settings());
+    all.putAll(new HostOwnedFiles(config).settings());
     all.put("ssl", "off"); // the start checks the certificate, which other files may name
     ProgramRunner.Ended ended = postgres(all, "-C", "shared_memory_size");
     // PostgreSQL 14 cannot compute it.
@@ -124,34 +142,102 @@ public final class TrialStart {
             .failure()
             .map(failure -> complaint(ended).orElse(failure))
             .filter(text -> !text.contains("shared_memory_size"));
+    if (refusal.isPresent() && reportAndRemoveCause(refusal.get())) {
+      checkSizes();
+      return;
+    }
     long megabytes = ended.lastLine().matches("\\d+") ? Long.parseLong(ended.lastLine()) : 1;
-    return (refusal.isPresent() ? refusal : new StartNeeds(config).unmet(megabytes))
-        .map(TrialStart::wouldNotStart);
+    new StartNeeds(config).unmet(megabytes).forEach(this::reportComplaint);
   }
 
-  private Optional<String> start() throws IOException {
-    Map<String, List<String>> rules = Map.of("hba", files.clientRules(), "ident", config.ident());
+  private void start(List<String> hba) throws IOException {
+    Map<String, List<String>> rules = Map.of("hba", hba, "ident", config.ident());
     for (var file : rules.entrySet()) {
       Files.write(
           directory.resolve("pg_" + file.getKey() + ".conf"),
           file.getValue().stream().map(this::withWholePaths).toList());
     }
     ProgramRunner.Ended ended = postgres(smallSettings(), "-h", "", "-k", directory.toString());
-    Matcher rule = RULE.matcher(ended.output());
-    if (rule.find()) {
+    boolean hasBadRules = reportRules(ended.output(), rules);
+    Optional<String> refusal =
+        complaint(ended).or(ended::failure).filter(text -> !text.contains("\"pg_wal\""));
+    if (refusal.isEmpty()) {
+      return;
+    }
+    if (hasBadRules && refusal.get().contains("pg_hba.conf")) {
+      start(List.of("local all all reject")); // PostgreSQL has not come to the user maps yet
+    } else if (reportAndRemoveCause(refusal.get())) {
+      start(hba);
+    }
+  }
+
+  /** Returns whether PostgreSQL has named a bad line. */
+  private boolean reportRules(String output, Map<String, List<String>> rules) {
+    List<MatchResult> bad = RULE.matcher(output).results().toList();
+    for (MatchResult rule : bad) {
       List<String> lines = rules.getOrDefault(rule.group(3), List.of());
       String line = lines.get(Math.min(Integer.parseInt(rule.group(2)), lines.size()) - 1);
-      String shown = ClientRulesFile.withoutOptions(line);
-      return Optional.of("%s: '%s': %s".formatted(rule.group(3), shown, rule.group(1)));
+      if (!isTlsRefused || !rule.group(1).contains("SSL is disabled")) {
+        problems.add(
+            "%s: '%s': %s"
+                .formatted(rule.group(3), ClientRulesFile.withoutOptions(line), rule.group(1)));
+      }
     }
-    Matcher map = USER_MAP.matcher(ended.output());
-    if (map.find()) {
-      return Optional.of("ident: " + map.group(1).replace(directory + "/", ""));
+    USER_MAP
+        .matcher(RULE.matcher(output).replaceAll(""))
+        .results()
+        .forEach(map -> problems.add("ident: " + map.group(1).replace(directory + "/", "")));
+    return !bad.isEmpty();
+  }
+
+  /** Returns whether another trial can get further. */
+  private boolean reportAndRemoveCause(String complaint) {
+    reportComplaint(complaint);
+    List<String> causes = findCauses(complaint);
+    if (!isTlsRefused && ABOUT_TLS.matcher(complaint).find()) {
+      isTlsRefused = true;
+      // The next trials run without TLS, so PostgreSQL does not come to its other files.
+      smallSettings()
+          .forEach((name, file) -> {
+            if (name.matches("ssl.*_file")
+                && config.parameters().containsKey(name)
+                && !causes.contains(name)
+                && !file.isEmpty()
+                && !new File(file).canRead()) {
+              report(name, "PostgreSQL cannot read " + file);
+            }
+          });
+      return true;
     }
-    return complaint(ended)
-        .or(ended::failure)
-        .filter(text -> !text.contains("\"pg_wal\""))
-        .map(text -> text.contains("parameter") ? text : wouldNotStart(text));
+    for (String name : causes) {
+      List<String> all = items(config.parameters().getOrDefault(name, "")).toList();
+      List<String> others = all.stream().filter(item -> !quotes(complaint, item)).toList();
+      replace(name, others.equals(all) ? "" : String.join(",", others));
+    }
+    return !causes.isEmpty();
+  }
+
+  private void reportComplaint(String complaint) {
+    String text = complaint.contains("parameter") ? complaint : wouldNotStart(complaint);
+    findCauses(complaint).stream()
+        .findFirst()
+        .ifPresentOrElse(name -> report(name, text), () -> problems.add(text));
+  }
+
+  /** Returns the parameters that a complaint names, or whose library, file or group it quotes. */
+  private List<String> findCauses(String complaint) {
+    List<String> words = List.of(complaint.split("[^\\w./-]+"));
+    return config.parameters().entrySet().stream()
+        .filter(p ->
+            words.contains(p.getKey())
+                || (p.getKey().matches(".*_(libraries|library|file|group)")
+                    && items(p.getValue()).anyMatch(item -> quotes(complaint, item))))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  private static boolean quotes(String complaint, String item) {
+    return Pattern.compile("[\"/]" + Pattern.quote(item) + "(\\.so)?\"").matcher(complaint).find();
   }
 
   /** A rule may name a list of users in a file beside the real {@code pg_hba.conf}. */
@@ -165,7 +251,10 @@ public final class TrialStart {
   private Map<String, String> smallSettings() {
     SortedMap<String, String> all = new ConfigurationFiles(config, config.dataDir()).ofOtherFiles();
     all.keySet().removeIf(name -> !name.matches("ssl.*|m.._wal_size"));
-    all.putAll(files.settings());
+    all.putAll(new HostOwnedFiles(config).settings());
+    if (isTlsRefused) {
+      all.put("ssl", "off");
+    }
     all.putIfAbsent("ssl_cert_file", "server.crt");
     all.putIfAbsent("ssl_key_file", "server.key");
     Map<String, String> small = new TreeMap<>(Map.of("shared_buffers", "1MB", "huge_pages", "off"));

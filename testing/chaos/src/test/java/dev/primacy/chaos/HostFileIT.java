@@ -70,8 +70,16 @@ class HostFileIT {
   @Order(2)
   void theNodesCheckAChangeAndARollingRestartLowersAndRaisesLimits() {
     NodeId primary = cluster.primary();
-    Run refused = Run.of(cluster, "config", "set", "parameters.max_wal_sender=8");
-    assertThat(refused.toString()).contains("nothing was changed", "did you mean max_wal_senders?");
+    Run refused =
+        Run.of(
+            cluster,
+            "config",
+            "set",
+            "parameters.max_wal_sender=8",
+            "parameters.fsync=off",
+            "failover.delay=soon");
+    assertThat(refused.toString())
+        .contains("nothing was changed", "3 mistakes", "did you mean max_wal_senders?");
 
     Run set =
         succeed(
