@@ -12,7 +12,6 @@ restapi:
 etcd3:
   hosts: 10.0.0.13:2379,10.0.0.11:2379,10.0.0.12:2379
   password: SECRET
-citus: {group: 0, database: citus}
 bootstrap:
   dcs: {ttl: 45, maximum_lag_on_failover: 1048576}
   initdb: [{encoding: UTF8}, data-checksums]

@@ -18,7 +18,6 @@ postgresql:
   use_slots: true
 slots:
   debezium: {type: logical, database: orders, plugin: pgoutput}
-standby_cluster: {host: 10.1.0.1}
 synchronous_mode: quorum
 synchronous_mode_strict: true
 synchronous_node_count: 2

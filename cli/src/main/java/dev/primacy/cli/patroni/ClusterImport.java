@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 final class ClusterImport {
 
   private static final String PARAMETERS = "postgresql.parameters";
+  private static final int USUAL_STANDBYS = 2;
   // Patroni takes these only from the DCS.
   private static final String ONLY_SHARED =
       "wal_level|wal_keep_(size|segments)|track_commit_timestamp|max_(connections|wal_senders|prepared_transactions|locks_per_transaction|replication_slots|worker_processes)";
@@ -262,6 +263,13 @@ final class ClusterImport {
           parameters.remove(name);
           remarks.lost(PARAMETERS + "." + name, why);
         });
+    for (String path : List.of("data_directory", "config_file")) {
+      if (parameters.remove(path) != null) {
+        remarks.needless(PARAMETERS + "." + path, "each host's primacy.yaml names its own path");
+      }
+    }
+    ConfigurationKeys.adviseOnWalSenders(parameters, USUAL_STANDBYS)
+        .ifPresent(advice -> remarks.differs(PARAMETERS + ".max_wal_senders", advice));
     if (parameters.containsKey("ssl_cert_file")) {
       remarks.differs(
           PARAMETERS + ".ssl_cert_file",

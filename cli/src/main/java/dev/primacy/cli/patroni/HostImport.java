@@ -4,6 +4,7 @@ import dev.primacy.cli.config.ConfigurationProblem;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.Names;
+import dev.primacy.postgres.datadir.InstalledVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +23,8 @@ final class HostImport {
 
   private static final String POSTGRES = "agent.postgres.";
   private static final int LONGEST_NAME = 47;
+  private static final Pattern VERSION_IN_PATH =
+      Pattern.compile("(?:postgres(?:ql)?|pgsql|/pg)[-/]?(9|[12]\\d)(?!\\d)");
   // Debian gives the ports after 8008 to the Patronis of further clusters.
   private static final int METRICS_PORT_OFFSET = 100;
 
@@ -159,11 +162,37 @@ final class HostImport {
           file.put(POSTGRES + "hba_file", directory + "/pg_hba.conf");
         });
     take("postgresql.parameters.hba_file").ifPresent(path -> file.put(POSTGRES + "hba_file", path));
-    take("postgresql.basebackup.waldir")
-        .ifPresent(path ->
-            remarks.lost(
-                "postgresql.basebackup.waldir",
-                "to keep the WAL of a clone on that disk, set agent.postgres.wal_dir to an empty directory there"));
+    takeWalDirectory();
+    checkVersion(data);
+  }
+
+  private void takeWalDirectory() {
+    for (String options : List.of("bootstrap.initdb", "postgresql.basebackup")) {
+      for (String key : List.of(options + ".xlogdir", options + ".waldir")) {
+        take(key)
+            .ifPresent(path -> {
+              file.put(POSTGRES + "wal_dir", absolute(key, path));
+              remarks.differs(
+                  key,
+                  "became agent.postgres.wal_dir, where every clone puts its WAL; remove that key if this host has no such disk");
+            });
+      }
+    }
+  }
+
+  /** The import may run on another machine, where only the paths tell the version. */
+  private void checkVersion(String data) {
+    VERSION_IN_PATH
+        .matcher(file.text(POSTGRES + "bin_dir") + " " + data)
+        .results()
+        .findFirst()
+        .map(found -> Integer.parseInt(found.group(1)))
+        .filter(version -> version < InstalledVersion.OLDEST_SUPPORTED)
+        .ifPresent(version ->
+            remarks.blocks(
+                "postgresql.bin_dir, postgresql.data_dir",
+                "by its paths, this is PostgreSQL %d, and Primacy needs %d or later; upgrade it under Patroni first, and import again"
+                    .formatted(version, InstalledVersion.OLDEST_SUPPORTED)));
   }
 
   /**
@@ -210,6 +239,11 @@ final class HostImport {
             file.put(
                 POSTGRES + "admin.socket",
                 Path.of(file.text(POSTGRES + "data_dir")).resolve(first).normalize().toString()));
+    if (file.text(POSTGRES + "admin.socket").equals(file.text(POSTGRES + "data_dir"))) {
+      remarks.differs(
+          sockets,
+          "the socket is in the data directory, so agent.postgres.admin.socket names that; better let Patroni use a directory outside it, such as /run/postgresql, and import again");
+    }
     String superuser = "postgresql.authentication.superuser.username";
     local
         .take(superuser)
@@ -297,7 +331,7 @@ final class HostImport {
       } else if (problem.key().equals(POSTGRES + "bin_dir")) {
         remarks.differs(
             "postgresql.bin_dir",
-            "has no PostgreSQL on this machine, so nothing has checked the parameters; on the host, run primacy check-config");
+            "has no PostgreSQL on this machine, so nothing has checked the parameters. For primacy.yaml, run on its host: primacy check-config. The agents check cluster.yaml when they join; once they run, so does: primacy config apply --dry-run --file cluster.yaml");
       } else {
         throw PatroniFile.mistake(
             "the host's file would be refused: " + problem.key() + ": " + sentence);

@@ -84,6 +84,8 @@ final class ImportPatroniCommand implements Runnable {
     }
     Remarks remarks = new Remarks();
     PatroniFile shared = shared(file, remarks);
+    OtherKeys.requireSupported(file);
+    OtherKeys.requireSupported(shared);
     HostImport host = new HostImport(file, shared, remarks);
     host.names(cluster, node);
     host.server();

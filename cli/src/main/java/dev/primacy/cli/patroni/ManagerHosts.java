@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 final class ManagerHosts {
 
   private static final int API_PORT = 7400;
+  private static final List<String> EXAMPLES = List.of("m1.example", "m2.example", "m3.example");
 
   private final PatroniFile file;
   private final Remarks remarks;
@@ -36,10 +37,14 @@ final class ManagerHosts {
         IntStream.range(0, managers.size())
             .filter(i -> host.isCalled(managers.get(i).host()))
             .findFirst();
+    if (names.equals(EXAMPLES)) {
+      return;
+    }
     if (own.isEmpty()) {
       remarks.differs(
-          "--managers",
-          "has neither Patroni's name nor its connect_address, so primacy.yaml has no section manager; docs/guides/installation.md shows that section");
+          "name, connect_address",
+          "by these, this host is none of the managers' hosts (%s), so primacy.yaml has no section manager; if it should run one, import again with its name in --managers"
+              .formatted(String.join(", ", managers.stream().map(Address::host).toList())));
       return;
     }
     host.file().put("manager.id", "m" + (own.getAsInt() + 1));
@@ -95,6 +100,6 @@ final class ManagerHosts {
     remarks.lost(
         "the hosts of the DCS",
         "are not three or five, so agent.managers has only examples; import again with --managers HOST,HOST,HOST");
-    return List.of("m1.example", "m2.example", "m3.example");
+    return EXAMPLES;
   }
 }

@@ -8,20 +8,28 @@ final class OtherKeys {
   /**
    * @param keys a regular expression for keys or sections
    */
-  private record Advice(boolean isLoss, String keys, String text) {}
+  private record Advice(boolean isLoss, String keys, String text) {
+    boolean covers(String key) {
+      return key.matches("(" + keys + ")(\\..*)?");
+    }
+  }
 
-  // The first one that matches counts.
-  private static final List<Advice> ADVICE =
+  private static final List<Advice> UNSUPPORTED =
       List.of(
           lost(
-              "standby_cluster",
-              "Primacy has no standby clusters, and cannot adopt this one; promote it first, or leave it with Patroni"),
+              "standby_cluster.(host|port|restore_command)",
+              "Primacy cannot adopt a standby cluster; promote it first, and import again with the output of patronictl show-config"),
           lost(
               "citus",
               "Primacy does not tell a Citus coordinator about a new primary; leave this cluster with Patroni"),
           lost(
               "kubernetes",
-              "Primacy sets no labels or endpoints, so services would not follow a failover; leave this cluster with Patroni"),
+              "Primacy sets no labels or endpoints, so services would not follow a failover; leave this cluster with Patroni"));
+
+  // The first one that matches counts.
+  private static final List<Advice> ADVICE =
+      List.of(
+          needless("standby_cluster", "names no source, so this is no standby cluster"),
           lost(
               "consul.(register_service|service_.*)",
               "Primacy registers no service; define one in Consul that checks /primary on the health port"),
@@ -92,6 +100,18 @@ final class OtherKeys {
               "the only free tag is agent.tags.zone; a health check with another ?tag_ filter gets 503, so change it first"),
           needless("log", "Primacy logs to the journal; see docs/guides/logs.md"),
           lost(
+              "(.*\\.)?(pg_hba|pg_ident|create_replica_methods?|parameters|recovery_conf|callbacks|basebackup|use_slots|use_pg_rewind)",
+              "Patroni ignores it here, because it belongs directly below postgresql; if you want it, move it there in a copy of the file, and import again"),
+          lost(
+              "(.*\\.)?(ttl|synchronous_(mode|mode_strict|node_count)|maximum_lag_on_failover|slots)",
+              "Patroni ignores it here, because it belongs at the top of patronictl edit-config; if you want it, set it there, and import again"),
+          lost(
+              "(.*\\.)?(command|keep_data|no_params|no_leader|no_master)",
+              "Patroni ignores a method that postgresql.create_replica_methods does not name; if you want it, write a clone.command"),
+          lost(
+              "(.*\\.)?(tags|watchdog)",
+              "Patroni ignores it here, because it belongs at the top of the host's file; if you want it, move it there in a copy of that file, and import again"),
+          lost(
               ".*",
               "Primacy has no such setting; if you need it, look for another way in docs/reference/configuration.md"));
 
@@ -105,13 +125,23 @@ final class OtherKeys {
     return new Advice(false, keys, why);
   }
 
-  static void explain(PatroniFile file, Remarks remarks) {
+  /** Fails if Primacy cannot manage such a cluster at all. */
+  static void requireSupported(PatroniFile file) {
     for (String key : file.rest()) {
-      Advice advice =
-          ADVICE.stream()
-              .filter(one -> key.matches("(" + one.keys() + ")(\\..*)?"))
-              .findFirst()
-              .orElseThrow();
+      for (Advice advice : UNSUPPORTED) {
+        if (advice.covers(key) && !file.peek(key).orElse("").isBlank()) {
+          throw file.wrong(key, "is set. " + advice.text());
+        }
+      }
+    }
+  }
+
+  static void explain(PatroniFile file, Remarks remarks) {
+    file.repeatedKeys()
+        .forEach(key ->
+            remarks.differs(key, "is written twice; only the last one counts, as in Patroni"));
+    for (String key : file.rest()) {
+      Advice advice = ADVICE.stream().filter(one -> one.covers(key)).findFirst().orElseThrow();
       if (advice.isLoss()) {
         remarks.lost(key, advice.text());
       } else {

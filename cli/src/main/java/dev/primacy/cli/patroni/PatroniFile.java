@@ -38,6 +38,7 @@ final class PatroniFile {
   private final String name;
   private final Map<String, List<String>> values = new LinkedHashMap<>();
   private final Set<String> taken = new TreeSet<>();
+  private final Set<String> repeated = new TreeSet<>();
   private int count;
 
   private PatroniFile(String name) {
@@ -83,13 +84,18 @@ final class PatroniFile {
       section.getValue().stream()
           .filter(entry -> word(entry).equals("<<"))
           .forEach(entry -> add(key, entry.getValueNode(), depth + 1));
+      // Patroni's parser takes only the last of two equal keys, even if they are sections.
+      Map<String, Node> last = new LinkedHashMap<>();
       for (NodeTuple entry : section.getValue()) {
-        if (!word(entry).equals("<<")) {
-          String below = key.isEmpty() ? word(entry) : key + "." + word(entry);
-          values.remove(below);
-          add(below, entry.getValueNode(), depth + 1);
+        String below = key.isEmpty() ? word(entry) : key + "." + word(entry);
+        if (!word(entry).equals("<<") && last.put(below, entry.getValueNode()) != null) {
+          repeated.add(below);
         }
       }
+      last.forEach((below, value) -> {
+        values.remove(below);
+        add(below, value, depth + 1);
+      });
     } else if (node instanceof SequenceNode list) {
       list.getValue().forEach(item -> add(key, item, depth + 1));
     } else if (node instanceof ScalarNode text
@@ -179,6 +185,10 @@ final class PatroniFile {
   /** Returns the keys that nobody has taken. */
   List<String> rest() {
     return values.keySet().stream().filter(key -> !taken.contains(key)).toList();
+  }
+
+  Set<String> repeatedKeys() {
+    return repeated;
   }
 
   CommandFailure wrong(String key, String what) {

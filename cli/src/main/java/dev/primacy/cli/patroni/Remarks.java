@@ -12,9 +12,14 @@ import java.util.TreeSet;
  */
 final class Remarks {
 
+  private final Map<String, Set<String>> blocking = new LinkedHashMap<>();
   private final Map<String, Set<String>> lost = new LinkedHashMap<>();
   private final Map<String, Set<String>> different = new LinkedHashMap<>();
   private final Map<String, Set<String>> needless = new LinkedHashMap<>();
+
+  void blocks(String key, String remedy) {
+    add(blocking, key, remedy);
+  }
 
   void lost(String key, String instead) {
     add(lost, key, instead);
@@ -37,6 +42,7 @@ final class Remarks {
     print(out, "Not needed", needless);
     print(out, "Carried over, but check", different);
     print(out, "Not carried over", lost);
+    print(out, "Before you can adopt", blocking);
   }
 
   private static void print(PrintStream out, String heading, Map<String, Set<String>> group) {

@@ -113,8 +113,6 @@ final class ImportPatroniTest extends CommandFixture {
         .doesNotContain(PosixFilePermission.OTHERS_READ);
     assertThat(out().substring(out().indexOf("Not carried over")))
         .contains(
-            "citus.group",
-            "standby_cluster.host",
             "slots.debezium",
             "tags.rack",
             "callbacks.on_start",
@@ -174,6 +172,64 @@ final class ImportPatroniTest extends CommandFixture {
     assertThat(out()).contains("postgresql.pg_hba");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          invented: SECRET | restapi: {listen: '*:8009'} | is written twice
+          invented: SECRET | pg_hba: [local all all peer] | belongs directly below postgresql
+          invented: SECRET | create_replica_methods: [wal_g] | belongs directly below postgresql
+          invented: SECRET | synchronous_mode: true | belongs at the top of patronictl edit-config
+          bin_dir: .* | bin_dir: /none/postgresql/13/bin | is PostgreSQL 13, and Primacy needs 15
+          bin_dir: .* | bin_dir: /none/pgsql-9.6/bin/ | is PostgreSQL 9, and Primacy needs 15
+          bin_dir: .* | bin_dir: /none | primacy config apply
+          max_connections: 500 | max_wal_senders: 5 | write 10 or more
+          /run/orders | . | socket is in the data directory
+          10.0.0.12:2379 | 10.0.0.14:2379 | this host is none of the managers' hosts
+          """)
+  void namesWhatWouldSurpriseLater(String usual, String unusual, String remark) throws IOException {
+    local = local.replaceFirst(usual, unusual);
+    shared = shared.replaceFirst(usual, unusual);
+
+    assertThat(runImport()).as(this::err).isZero();
+    assertThat(out()).contains(remark);
+  }
+
+  @Test
+  void takesOnlyTheLastOfTwoSectionsAsPatroniDoes() throws IOException {
+    local += "restapi: {listen: '*:8009'}";
+
+    assertThat(runImport()).isZero();
+    assertThat(directory.resolve("primacy.yaml"))
+        .content()
+        .contains(":8009")
+        .doesNotContain("api.key");
+  }
+
+  @Test
+  void keepsThePathsOfOneHostOutOfTheClustersFile() throws IOException {
+    shared = shared.replace("archive_mode: true", "data_directory: /srv/orders/data");
+
+    assertThat(document()).noneMatch(line -> line.contains("data_directory"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"encoding: UTF8", "checkpoint: fast"})
+  void keepsWalOnItsOwnDisk(String optionOfInitdbOrBasebackup) throws IOException {
+    local = local.replace(optionOfInitdbOrBasebackup, "waldir: /wal/orders");
+
+    assertThat(document()).isNotEmpty();
+    assertThat(directory.resolve("primacy.yaml")).content().contains("wal_dir: /wal/orders");
+  }
+
+  @Test
+  void refusesAStandbyCluster() throws IOException {
+    shared += "standby_cluster: {host: 10.1.0.1}";
+
+    assertRefused("promote it first");
+  }
+
   @Test
   void overwritesNothing() throws IOException {
     Path mine = Files.writeString(directory.resolve("cluster.yaml"), "mine");
@@ -196,6 +252,8 @@ final class ImportPatroniTest extends CommandFixture {
           invented: SECRET | a: *SECRET | is not valid YAML
           invented: SECRET | a: &a [*a] | nested too deeply
           data_dir | other | has no postgresql.data_dir
+          invented: SECRET | citus: {group: 0} | leave this cluster with Patroni
+          invented: SECRET | kubernetes: {namespace: a} | leave this cluster with Patroni
           Orders_Prod | __ | --name
           0.0.0.0:8008 | SECRET | restapi.listen
           nosync: no | nosync: SECRET | tags.nosync
