@@ -46,8 +46,6 @@ final class PatroniWords {
           "--output",
           "--format",
           "--output",
-          "-w",
-          "--watch",
           "-W",
           "--watch");
 

@@ -8,7 +8,7 @@ import picocli.CommandLine.Option;
 final class ConfigOption {
 
   @Option(
-      names = "--config",
+      names = {"-c", "--config"},
       paramLabel = "FILE",
       description = "The configuration file of this host. Default: ${DEFAULT-VALUE}.")
   private Path file = HostConfiguration.DEFAULT_FILE;

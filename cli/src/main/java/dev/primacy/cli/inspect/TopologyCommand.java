@@ -31,7 +31,9 @@ public final class TopologyCommand extends FormattedCommand {
       description = "The cluster's name. Default: all clusters.")
   private @Nullable String cluster;
 
-  @Option(names = "--watch", description = "Keep running, and print each change.")
+  @Option(
+      names = {"-w", "--watch"},
+      description = "Keep running, and print each change.")
   private boolean watch;
 
   TopologyCommand(CommandContext context) {
