@@ -350,7 +350,9 @@ public final class Agent implements AutoCloseable {
     if (!server.gate().allows(ChangeKind.SHUTDOWN)) {
       return;
     }
-    LOGGER.info("{} leaves this host, because it shuts down", settings.node());
+    LOGGER.info(
+        "the host of {} shuts down, so its agent hands over any primary role and stops PostgreSQL",
+        settings.node());
     HostShutdown.handOver(
         () -> lastReport.map(AgentGauges.TimedReport::report),
         () -> ManagerLink.handOver(links.all(), settings.cluster(), settings.node()));

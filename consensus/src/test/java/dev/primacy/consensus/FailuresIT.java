@@ -186,7 +186,7 @@ final class FailuresIT {
 
       group.division("m1").close();
 
-      awaitFailure(group, "m1", "division is CLOS");
+      awaitFailure(group, "m1", "its Raft server has shut down");
       assertThat(group.get("m1").log().status().alive()).isFalse();
     }
   }

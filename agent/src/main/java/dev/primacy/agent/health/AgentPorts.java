@@ -220,7 +220,7 @@ public final class AgentPorts implements AutoCloseable {
       HttpServer server = open.remove(port);
       if (server != null) {
         server.stop(0);
-        LOGGER.info("Patroni starts again, so this agent leaves {} to it", port.address());
+        LOGGER.info("Patroni starts again, so this agent stops listening on {}", port.address());
       }
     }
   }

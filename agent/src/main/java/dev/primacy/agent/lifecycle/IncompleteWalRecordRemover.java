@@ -76,7 +76,8 @@ public final class IncompleteWalRecordRemover {
     }
     Lsn awaited = instance.state().received().orElse(Lsn.ZERO);
     if (instance.directory().segments().isStartSkipped(standby.end(), awaited)) {
-      LOGGER.warn("the last record of the WAL is incomplete; PostgreSQL starts again without it");
+      LOGGER.warn(
+          "the last record of the WAL is incomplete; PostgreSQL starts again without that record");
       // If the server cannot be stopped now, the next observation tries again.
       EffectOutcome _ = remove(standby.end(), Deadline.in(instance.config().times().effect()));
     }

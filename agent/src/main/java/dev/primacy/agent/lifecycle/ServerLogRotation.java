@@ -66,7 +66,7 @@ public final class ServerLogRotation {
     try {
       move();
     } catch (IOException e) {
-      LOGGER.warn("cannot shorten {}", logFile, e);
+      LOGGER.warn("cannot rotate the log file {}", logFile, e);
     }
   }
 

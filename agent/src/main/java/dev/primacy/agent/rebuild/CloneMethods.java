@@ -119,7 +119,7 @@ final class CloneMethods {
       outcome = EffectOutcome.failed(FailureText.of(e));
     }
     if (!(outcome instanceof EffectOutcome.Failed(String reason))) {
-      LOGGER.info("this node has got its data from {}", way);
+      LOGGER.info("this node has received its data from {}", way);
       unproven.add(way);
       return true;
     }

@@ -213,7 +213,7 @@ public final class CatalogReconciler implements AutoCloseable {
     Optional<Boolean> isOpen = allowsConnections(open, name);
     if (isOpen.isEmpty()) {
       new CatalogObjects(open).createDatabase(name, config.admin().user());
-      LOGGER.warn("the database {} was missing: it was made again", name);
+      LOGGER.warn("the database {} was missing, and the agent has created it again", name);
     } else if (!isOpen.get()) {
       closeSession();
       return Optional.of(
@@ -241,7 +241,8 @@ public final class CatalogReconciler implements AutoCloseable {
     boolean isTrusted = role.isTrusted(open);
     if (!open.one(COMPLETE, row -> row.getBoolean(1))) {
       new CatalogObjects(open).createSchema(isTrusted ? Optional.of(user) : Optional.empty());
-      LOGGER.warn("the schema primacy was missing or incomplete: it was made again");
+      LOGGER.warn(
+          "the schema primacy was missing or incomplete, and the agent has created it again");
     }
     Epoch written = marker.acknowledged(forIncarnation);
     if (new Epoch(open.one(NEWEST, row -> row.getLong(1))).isBefore(written)) {

@@ -85,7 +85,7 @@ final class ReplicationRole {
             "\\password " + role);
       }
       new CatalogObjects(session).setPassword(name, password);
-      LOGGER.info("the role {} got the new password in {}", name, file);
+      LOGGER.info("the role {} now has the new password from {}", name, file);
     }
     isNewFile = false;
     if (!found.replicates()) {

@@ -224,8 +224,8 @@ public final class ExplainText {
               fence.getRequestedBy() + " confirmed that it is down";
           case FENCING_EVIDENCE_KIND_LEASE_EXPIRED ->
               (fence.getWatchdog()
-                      ? "its lease has expired, so its agent has stopped it or the watchdog has reset its host"
-                      : "its lease has expired, so its agent has stopped it; no watchdog enforced this")
+                      ? "its lease has expired, which makes its agent stop it or the watchdog has reset its host"
+                      : "its lease has expired, which makes its agent stop it; no watchdog enforced this")
                   + fence.getCountsList().stream().map(c -> "; " + count(c)).collect(joining());
           case FENCING_EVIDENCE_KIND_HOST_OFF -> "the fence command confirmed that its host is off";
           case FENCING_EVIDENCE_KIND_EARLIER -> "already fenced in an earlier failover";

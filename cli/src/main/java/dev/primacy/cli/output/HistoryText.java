@@ -4,6 +4,7 @@ import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.Loss;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.RequestRecord;
+import dev.primacy.api.v1.Seen;
 import dev.primacy.cli.terminal.Columns;
 import dev.primacy.cli.terminal.Columns.Cell;
 import dev.primacy.cli.terminal.EnumText;
@@ -87,6 +88,10 @@ public final class HistoryText {
     if (operation.hasForced()) {
       return "failover to %s by %s"
           .formatted(operation.getForced().getTo(), operation.getForced().getRequestedBy());
+    }
+    if (operation.getCause().getEvidenceList().stream()
+        .anyMatch(one -> one.getSeen() == Seen.SEEN_CLEAN_STOP_REPORTED)) {
+      return operation.getCause().getNode() + " shut down";
     }
     return operation.hasCause()
         ? operation.getCause().getNode() + " " + EnumText.of(operation.getCause().getVerdict())

@@ -239,7 +239,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
       RaftServer.Division division = server.getDivision(directory.group().getGroupId());
       DivisionInfo info = division.getInfo();
       if (!RatisStatusReader.isAlive(server, info)) {
-        events.fail("the Raft division is " + info.getLifeCycleState());
+        events.fail(
+            "its Raft server has shut down, as it does after a stall of a minute or a failed disk");
         return;
       }
       events.correct(() -> RatisStatusReader.ledTerm(info));
@@ -252,7 +253,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     } catch (IOException | RuntimeException e) {
       // A closed division throws exceptions. A division that cannot be checked is not trusted
       // either.
-      events.fail("cannot read the state of the Raft division: " + FailureText.of(e));
+      events.fail("cannot read the state of its Raft server: " + FailureText.of(e));
     }
   }
 

@@ -244,6 +244,9 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
 
   @Override
   public void notifyServerShutdown(RoleInfoProto role, boolean allServer) {
-    events.fail(allServer ? "Ratis closed itself" : "this manager was removed from the group");
+    events.fail(
+        allServer
+            ? "its Raft server has shut down, as it does after a stall of a minute"
+            : "this manager was removed from the group");
   }
 }

@@ -223,7 +223,7 @@ public final class NodeEvents {
       case LocalEffect.Rewind rewind ->
           Optional.of(info(node + " rewinds its data to match " + rewind.source()));
       case LocalEffect.Clone clone ->
-          Optional.of(info(node + " rebuilds its data to match " + clone.source()));
+          Optional.of(info(node + " fetches the data that it needs to follow " + clone.source()));
     };
   }
 

@@ -280,7 +280,7 @@ final class StateChanges {
   private static LogLine rebuild(NodeId node, RebuildReason reason) {
     String because = node + " is rebuilt, because ";
     return switch (reason) {
-      case NO_DATA -> info(because + "it has none");
+      case NO_DATA -> info(node + " is cloned, because it has no data");
       case DISCARDED -> info(because + "an operator has discarded its data");
       case REQUESTED -> info(because + "an operator has requested it");
       case DIVERGED, DIVERGED_BUT_NEEDED -> info(because + "its WAL has diverged");

@@ -198,7 +198,7 @@ public record ForcedFailoverPreflight(
             !healthy,
             healthy
                 ? "the primary is healthy; to replace it without loss: primacy switchover"
-                : "the primary is " + view.judgement().verdict()));
+                : SwitchoverPreflight.describePrimary(view)));
     found.add(
         new Finding(
             Check.NODE_ANSWERS,
@@ -213,7 +213,7 @@ public record ForcedFailoverPreflight(
         new Finding(
             Check.NODE_MAY_BE_PRIMARY,
             promotion != PromotionPriority.MUST_NOT,
-            to + " has promotion priority " + promotion));
+            SwitchoverPreflight.describePromotion(to, promotion)));
     node.ifPresent(r -> found.add(holdsMost(r, candidates)));
     return found;
   }

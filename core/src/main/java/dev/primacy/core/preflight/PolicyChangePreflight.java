@@ -80,7 +80,7 @@ public final class PolicyChangePreflight {
     return standbys.size() - unfit.size() >= next.required()
         ? Optional.empty()
         : Optional.of(
-            "%s would stop writes, because %s. Mend that first: primacy status"
+            "%s would stop writes, because %s. Fix that first: primacy status"
                 .formatted(asked, String.join(" and ", unfit)));
   }
 
@@ -121,7 +121,7 @@ public final class PolicyChangePreflight {
         .filter(_ -> !next.lease().equals(now.lease()))
         .ifPresent(lease ->
             notes.add(
-                "a primary whose commits wait for no standby stops after %s without the managers"
+                "a primary whose commits wait for no standby stops if for %s neither the managers nor all other nodes confirm it"
                     .formatted(Units.formatTime(lease.length()))));
     if (next.lease().filter(LeaseTerms::needsWatchdog).isPresent()
         && !next.lease().equals(now.lease())) {

@@ -3,13 +3,14 @@ package dev.primacy.core.preflight;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.ClusterTopology.Phase;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.events.VerdictText;
+import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
@@ -17,12 +18,12 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationProblem.Kind;
+import dev.primacy.core.units.Amounts;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.PeerConnections;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -144,7 +145,9 @@ public final class SwitchoverPreflight {
     addFinding(
         Check.NOTHING_ELSE_UNDER_WAY,
         free,
-        "operation: " + name(operation),
+        free
+            ? "no other change of primary is under way"
+            : "the cluster has no steady primary yet; to see why: primacy status",
         OperationProblem.of(Kind.OTHER_OPERATION));
     Optional<ObservedServer.Primary> primary = view.runningPrimary();
     addFinding(
@@ -152,7 +155,7 @@ public final class SwitchoverPreflight {
         primary.isPresent() && view.is(Verdict.HEALTHY),
         view.is(Verdict.DUPLICATE)
             ? "two agents claim to be the primary; to see their hosts: primacy status"
-            : "the primary is " + view.judgement().verdict(),
+            : describePrimary(view),
         OperationProblem.primaryIs(view.judgement().verdict()));
     if (view.state().primary().filter(target::equals).isPresent()) {
       primary.ifPresent(running -> checkRestart(view.state().primaryEpochs().getLast(), running));
@@ -226,7 +229,7 @@ public final class SwitchoverPreflight {
           Check.TARGET_CAUGHT_UP,
           behind <= view.times().caughtUpBytes() && StandbySettingsCheck.of(view, target).isEmpty(),
           StandbySettingsCheck.of(view, target).isEmpty()
-              ? "%s has %d bytes of WAL to replay".formatted(target, behind)
+              ? "%s has %s of WAL to replay".formatted(target, Amounts.bytes(behind))
               : "%s replays no more WAL, because %s is lower than on the primary"
                   .formatted(target, StandbySettingsCheck.of(view, target).getFirst().name()),
           OperationProblem.targetIsBehind(behind));
@@ -236,7 +239,7 @@ public final class SwitchoverPreflight {
         Check.TARGET_REACHED,
         cutOff.isEmpty(),
         cutOff.isEmpty()
-            ? "no other node fails to connect to it"
+            ? "no node reports a failed connection to " + target
             : "%s cannot connect to its PostgreSQL: if it runs, check firewall and address"
                 .formatted(cutOff.stream().map(NodeId::name).collect(joining(", "))),
         OperationProblem.of(Kind.TARGET_NOT_REACHED));
@@ -271,7 +274,7 @@ public final class SwitchoverPreflight {
     addFinding(
         Check.TARGET_MAY_BE_PRIMARY,
         promotion != PromotionPriority.MUST_NOT,
-        target + " has promotion priority " + promotion,
+        describePromotion(target, promotion),
         OperationProblem.of(Kind.TARGET_MUST_NOT_BE_PRIMARY));
   }
 
@@ -322,7 +325,17 @@ public final class SwitchoverPreflight {
     }
   }
 
-  private static String name(Operation operation) {
-    return Phase.of(operation).name().toLowerCase(Locale.ROOT);
+  static String describePrimary(ClusterView view) {
+    return view.state()
+        .primary()
+        .map(node -> VerdictText.of(new EpochCause(node, view.judgement().verdict(), List.of())))
+        .orElse("there is no primary");
+  }
+
+  static String describePromotion(NodeId node, PromotionPriority promotion) {
+    return promotion == PromotionPriority.MUST_NOT
+        ? node
+            + " must not be promoted; choose another node, or change its agent.tags.promotion and type: primacy reload"
+        : "the tags of " + node + " allow its promotion";
   }
 }

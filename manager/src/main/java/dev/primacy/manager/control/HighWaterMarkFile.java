@@ -22,7 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file in which a manager saves how far each node has come.
+ * The file in which a manager saves the nodes' high-water marks.
  *
  * <p>If all hosts lose power, and one returns with an older copy of its disk, nothing on that host
  * shows it. With this file the managers still notice.
@@ -100,7 +100,7 @@ public final class HighWaterMarkFile implements AutoCloseable {
     } catch (IOException e) {
       if (!failing) {
         LOGGER.warn(
-            "this manager cannot save how far each node has come, and goes on: {}",
+            "this manager cannot save the nodes' high-water marks, and goes on: {}",
             FailureText.of(e));
       }
       failing = true;

@@ -74,12 +74,12 @@ public final class PauseExpiry implements AutoCloseable {
     if (obstacle.isPresent()) {
       if (!pause.equals(warned.put(subject, pause))) {
         LOGGER.warn(
-            "the pause of {} has run out, but goes on until its end is safe: {}",
+            "the pause of {} has run out, but it is not safe to resume yet: {}",
             subject,
             obstacle.get().getFound());
       }
     } else if (handler.handle(request, state).getResumed()) {
-      LOGGER.info("the pause of {} has run out, and has ended", subject);
+      LOGGER.info("{} is resumed, because the time of its pause has run out", subject);
       history.accept(
           RequestRecord.newBuilder()
               .setAtMillis(WallClock.millis())

@@ -1,14 +1,8 @@
 package dev.primacy.manager.rpc;
 
-import com.google.protobuf.Descriptors.EnumValueDescriptor;
-import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.primacy.api.Refusal;
-import dev.primacy.api.v1.AdoptResponse;
-import dev.primacy.api.v1.ChangeConfigurationRequest;
-import dev.primacy.api.v1.ReleaseResponse;
 import dev.primacy.api.v1.RequestRecord;
-import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.os.WallClock;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -17,11 +11,8 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -38,8 +29,7 @@ final class RequestAudit implements ServerInterceptor {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(RequestAudit.class);
   private static final int LONGEST_TEXT = 2000;
-  private static final Set<String> UNRECORDED =
-      Set.of("cluster", "requested_by", "own_certificate", "incarnation", "if_version");
+
   private static final String UNKNOWN = "outcome unknown: ";
 
   private final Consumer<RequestRecord> history;
@@ -83,31 +73,36 @@ final class RequestAudit implements ServerInterceptor {
 
     AuditedCall(ServerCall<Q, A> call) {
       super(call);
-      String caller = CallerCheck.caller().map(Object::toString).orElse("somebody");
-      String serial =
-          CallerCheck.identity()
-              .map(known -> ", serial " + known.certificate().serial())
-              .orElse("");
       record
-          .setBy(caller + " at " + CallerCheck.host(call) + serial)
+          .setBy(describeCaller(""))
           .setAtMillis(WallClock.millis())
           .setAnswer(UNKNOWN + "the manager failed before it answered");
     }
 
+    /** Without TLS, only the request itself can say who has sent it. */
+    private String describeCaller(String claimed) {
+      String name =
+          CallerCheck.caller()
+              .map(Object::toString)
+              .orElse(claimed.isEmpty() ? "an operator" : claimed);
+      String serial =
+          CallerCheck.identity()
+              .map(known -> ", serial " + known.certificate().serial())
+              .orElse("");
+      return brief(name + " at " + CallerCheck.host(delegate()) + serial);
+    }
+
     void received(Message request) {
+      record.setBy(describeCaller(field(request, "requested_by").orElse("").toString()));
       isForHistory = !isDryRun(request);
       record.setCluster(brief(field(request, "cluster").orElse("").toString()));
-      record.setRequest(
-          brief(
-              inWords(getMethodDescriptor().getFullMethodName().replaceFirst(".*/", ""))
-                  + arguments(request)
-                  + keys(request)));
+      record.setRequest(brief(RequestText.formatRequest(request)));
       log().log("{} requests: {}", record.getBy(), record.getRequest());
     }
 
     @Override
     public void sendMessage(A answer) {
-      record.setAnswer(brief(outcome((Message) answer)));
+      record.setAnswer(brief(RequestText.formatAnswer((Message) answer)));
       super.sendMessage(answer);
     }
 
@@ -138,7 +133,7 @@ final class RequestAudit implements ServerInterceptor {
     void ended() {
       log()
           .log(
-              "the request of {} ({}) has ended: {}",
+              "the answer to {} ({}) is: {}",
               record.getBy(),
               record.getRequest(),
               record.getAnswer());
@@ -148,61 +143,13 @@ final class RequestAudit implements ServerInterceptor {
     }
   }
 
-  /** Says what a change was about even if its answer is lost. The values may be passwords. */
-  private static String keys(Message request) {
-    return request instanceof ChangeConfigurationRequest change && !change.getReplaceAll()
-        ? change.getSettingsList().stream()
-            .map(s -> ", " + s.getKey())
-            .distinct()
-            .collect(Collectors.joining())
-        : "";
-  }
-
   static boolean isDryRun(Message request) {
     return field(request, "dry_run").orElse(false).equals(true);
-  }
-
-  /** Turns "RemoveNode" into "remove node", and "in_place" into "in place". */
-  private static String inWords(String name) {
-    return name.replaceAll("(?<=[a-z])(?=[A-Z])|_", " ").toLowerCase(Locale.ROOT);
-  }
-
-  static String outcome(Message answer) {
-    if (answer instanceof AdoptResponse adoption) {
-      return inWords(adoption.getOutcome().name().replace("ADOPTION_OUTCOME_", ""))
-          .replace("under way", "begun");
-    }
-    if (answer instanceof ReleaseResponse release) {
-      return release.getChanged() ? "released" : "nothing to do";
-    }
-    if (answer.equals(RestartServerResponse.getDefaultInstance())) {
-      return "accepted"; // a standby restarts without an operation
-    }
-    return field(answer, "operation")
-        .map(number -> number.equals(0L) ? "nothing was begun" : "begun as operation " + number)
-        .or(() -> field(answer, "summary").map(Object::toString))
-        .orElseGet(() -> "answered" + arguments(answer));
   }
 
   static Optional<Object> field(Message message, String name) {
     return Optional.ofNullable(message.getDescriptorForType().findFieldByName(name))
         .map(message::getField);
-  }
-
-  /** Returns the plain fields that are set, except those that tell an operator nothing new. */
-  static String arguments(Message message) {
-    return message.getAllFields().entrySet().stream()
-        .filter(field -> field.getKey().getType() != FieldDescriptor.Type.MESSAGE)
-        .filter(field -> !UNRECORDED.contains(field.getKey().getName()))
-        .map(field -> ", " + inWords(field.getKey().getName()) + value(field.getValue()))
-        .collect(Collectors.joining());
-  }
-
-  private static String value(Object value) {
-    if (value instanceof EnumValueDescriptor constant) {
-      return " " + inWords(constant.getName());
-    }
-    return value.equals(true) ? "" : " " + value;
   }
 
   private static String brief(String text) {

@@ -8,8 +8,6 @@ import dev.primacy.api.Refusal;
 import dev.primacy.api.Refusal.Reason;
 import dev.primacy.api.v1.OperatorServiceGrpc;
 import dev.primacy.api.v1.RequestRecord;
-import dev.primacy.api.v1.RestartServerRequest;
-import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.api.v1.TestFencesResponse;
@@ -119,7 +117,7 @@ final class RequestRouterTest {
         .containsExactly(
             "operator ada at 127.0.0.1, serial " + ada().serial(),
             "orders",
-            "switchover, to b",
+            "switchover --to b",
             "begun as operation 7");
     assertThat(audit).isEmpty();
   }
@@ -263,15 +261,5 @@ final class RequestRouterTest {
 
   private static LogStatus status(LogStatus.Role role, ManagerId leader) {
     return new LogStatus(role, 1, Optional.of(leader), 0, 0, List.of(), -1, true);
-  }
-
-  @Test
-  void theRestartOfAStandbyIsRecordedAsAccepted() {
-    var request = RestartServerRequest.newBuilder().setNode("b").setIncarnation(7);
-    assertThat(RequestAudit.arguments(request.build())).isEqualTo(", node b");
-    var answer = RestartServerResponse.newBuilder();
-    assertThat(RequestAudit.outcome(answer.build())).isEqualTo("accepted");
-    assertThat(RequestAudit.outcome(answer.addObstacles("busy").build()))
-        .isEqualTo("nothing was begun");
   }
 }

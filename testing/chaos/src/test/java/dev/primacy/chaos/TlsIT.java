@@ -215,8 +215,8 @@ class TlsIT {
         .untilAsserted(() ->
             assertThat(String.join("\n", Run.of(cluster, "history").out()))
                 .containsPattern(
-                    "operator local at 127.0.0.1, serial \\w+ +create cluster.* created")
-                .containsPattern("remove node, node n. +refused: .* it is the primary"));
+                    "operator local at 127.0.0.1, serial \\w+ +cluster create.* created")
+                .containsPattern("remove-node n. +refused: .* it is the primary"));
   }
 
   @Test
