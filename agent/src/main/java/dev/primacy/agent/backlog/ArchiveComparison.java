@@ -1,6 +1,10 @@
 package dev.primacy.agent.backlog;
 
 import dev.primacy.agent.archive.WalArchive;
+import dev.primacy.agent.backlog.BacklogChange.CompletePadding;
+import dev.primacy.agent.backlog.BacklogChange.SetStatus;
+import dev.primacy.agent.backlog.BacklogChange.Status;
+import dev.primacy.agent.backlog.BacklogChange.WakeArchiver;
 import dev.primacy.agent.backlog.BacklogStore.View;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
@@ -8,11 +12,11 @@ import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.WalOriginals;
 import dev.primacy.postgres.wal.WalFileNames;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -27,12 +31,13 @@ final class ArchiveComparison {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(ArchiveComparison.class);
   private static final String SUBJECT = "files that the archive refuses";
-  private static final Duration PAUSE = Duration.ofSeconds(3);
-  private static final Duration PAUSE_FOR_HOLE = Duration.ofSeconds(15);
+  private static final Duration INTERVAL = Duration.ofSeconds(3);
+  private static final Duration INTERVAL_FOR_HOLE = Duration.ofSeconds(15);
   private static final Duration FOR_FETCH = Duration.ofMinutes(1);
 
   private final LocalInstance instance;
   private final BacklogStore store;
+  private final BacklogEditor editor;
   private final WalArchive archive;
   private final Path wal;
   private final ArchiveStatus status;
@@ -42,6 +47,7 @@ final class ArchiveComparison {
   ArchiveComparison(LocalInstance instance, BacklogStore store, WalArchive archive) {
     this.instance = instance;
     this.store = store;
+    this.editor = new BacklogEditor(instance, store);
     this.archive = archive;
     this.wal = instance.directory().wal();
     this.status = new ArchiveStatus(wal);
@@ -53,35 +59,33 @@ final class ArchiveComparison {
    * @param refused the waiting file on which the archiver has failed
    * @param hole the waiting segments that this node lacks
    */
-  void compareIfDue(View view, Optional<String> refused, List<Long> hole, boolean paused) {
+  void compareIfDue(View view, Optional<String> refused, List<Long> hole) {
     if (refused.isEmpty()) {
-      end();
+      withdrawFindings();
     }
     if (refused.isPresent() || !hole.isEmpty()) {
       task.start(
-          refused.isPresent() ? PAUSE : PAUSE_FOR_HOLE,
-          () -> {
-            try {
-              Optional<ServerFinding> found =
-                  refused.isPresent() ? compareFrom(view, refused.get(), paused) : Optional.empty();
-              // At first, the old primary's command may still be writing, or that node may soon
-              // answer.
-              boolean lasts = refused.equals(lastRefused);
-              instance.findings().publish(SUBJECT, found.filter(_ -> lasts).stream().toList());
-              lastRefused = refused;
-              lookFor(view, hole);
-              Files.deleteIfExists(fetched());
-            } catch (IOException e) {
-              LOGGER.debug("cannot compare a file with the archive; the next round tries again", e);
-            }
-          });
+          refused.isPresent() ? INTERVAL : INTERVAL_FOR_HOLE, () -> compare(view, refused, hole));
     }
   }
 
-  private Optional<ServerFinding> compareFrom(View view, String refused, boolean paused)
-      throws IOException {
+  private void compare(View view, Optional<String> refused, List<Long> hole)
+      throws IOException, SQLException {
+    Optional<ServerFinding> found =
+        refused.isPresent() ? compareFrom(view, refused.get()) : Optional.empty();
+    // At first, the old primary's command may still be writing, or that node may soon answer.
+    boolean lasts = refused.equals(lastRefused);
+    store.check(view);
+    instance.findings().publish(SUBJECT, found.filter(_ -> lasts).stream().toList());
+    lastRefused = refused;
+    forgetArchived(view, hole);
+    Files.deleteIfExists(scratchFile());
+  }
+
+  private Optional<ServerFinding> compareFrom(View view, String refused)
+      throws IOException, SQLException {
     if (!archive.isConfigured()) {
-      return Optional.of(refused).filter(name -> isInherited(view, name)).map(this::unknown);
+      return Optional.of(refused).filter(view.chain()::isInherited).map(this::describeUncompared);
     }
     List<String> waiting =
         status.read().ready().stream()
@@ -92,32 +96,32 @@ final class ArchiveComparison {
       if (!fetch(view, name)) {
         break;
       }
-      boolean mayChange = !paused && isInherited(view, name);
-      if (mayChange && WalFileNames.isSegment(name)) {
-        new SwitchPadding(wal, view.chain()).complete(name, new WalOriginals(instance)::keep);
+      boolean isInherited = view.chain().isInherited(name);
+      if (isInherited && WalFileNames.isSegment(name)) {
+        editor.apply(view, List.of(new CompletePadding(name)));
       }
-      long mismatch = Files.mismatch(fetched(), wal.resolve(name));
+      long mismatch = Files.mismatch(scratchFile(), wal.resolve(name));
       if (mismatch >= 0) {
-        boolean isCut = mismatch == Files.size(fetched());
+        boolean isCut = mismatch == Files.size(scratchFile());
         // Another history under the same number is a problem of the timeline, with its own repair.
-        return Optional.of(differs(name, isCut))
+        return Optional.of(describeMismatch(name, isCut))
             .filter(_ -> isCut || !WalFileNames.isHistory(name));
       }
-      if (!mayChange) {
-        break; // the command may have failed in a second step, such as a copy to another site
+      // For an own file, the command may have failed in a second step, such as a second copy.
+      if (!isInherited
+          || !editor.apply(view, List.of(new SetStatus(name, Status.DONE), new WakeArchiver()))) {
+        break;
       }
       LOGGER.info(
           "the archive already has {} with the same content, so it counts as archived", name);
-      status.markDone(name);
-      Archiver.wake(instance);
     }
     return Optional.empty();
   }
 
-  private void lookFor(View view, List<Long> hole) throws IOException {
+  private void forgetArchived(View view, List<Long> hole) throws IOException {
     for (long segment : hole) {
       if (!fetch(view, view.chain().name(segment))
-          || Files.size(fetched()) != view.chain().segmentBytes()) {
+          || Files.size(scratchFile()) != view.chain().segmentBytes()) {
         return;
       }
       store.change(view, backlog -> backlog.withoutLate(List.of(segment)));
@@ -126,42 +130,37 @@ final class ArchiveComparison {
 
   private boolean fetch(View view, String name) throws IOException {
     Deadline deadline = Deadline.in(FOR_FETCH, () -> store.generation() != view.generation());
-    WalArchive.Answer answer = archive.fetch(name, fetched(), deadline);
+    WalArchive.Answer answer = archive.fetch(name, scratchFile(), deadline);
     store.check(view);
     return answer instanceof WalArchive.Answer.Found;
   }
 
-  private Path fetched() {
+  private Path scratchFile() {
     return instance.config().stateDir().resolve("compared.wal");
   }
 
-  private static boolean isInherited(View view, String name) {
-    return WalFileNames.timelineOf(name) < view.chain().timeline();
-  }
-
-  private ServerFinding differs(String name, boolean isCut) {
+  private ServerFinding describeMismatch(String name, boolean isCut) {
     return Findings.problem(
         ServerFindingKind.SERVER_FINDING_KIND_ARCHIVED_FILE_DIFFERS,
         name,
-        ("the archive has %s; nothing more is archived, and a restore cannot pass that file; move it"
-                + " out of the archive, and PostgreSQL archives the right one within a minute")
+        "the archive has %s; nothing more is archived, and a restore cannot pass that file"
             .formatted(
                 isCut
                     ? "only the beginning of " + name + ", as after an interrupted copy"
-                    : name + " with another content, perhaps from another server"));
+                    : name + " with another content, perhaps from another server"),
+        "move it out of the archive, and PostgreSQL archives the right one within a minute");
   }
 
-  private ServerFinding unknown(String name) {
+  private ServerFinding describeUncompared(String name) {
     return Findings.problem(
         ServerFindingKind.SERVER_FINDING_KIND_ARCHIVED_FILE_NOT_COMPARED,
         name,
-        ("the archiver fails on %s, which an earlier primary may have archived already; nothing more"
-                + " is archived; set backup.restore_command, so that the agent can compare the two;"
-                + " or, if the archive has that file, move it out of the archive")
-            .formatted(name));
+        "the archiver fails on %s, which an earlier primary may have archived already; nothing more is archived"
+            .formatted(name),
+        "set backup.restore_command, so that the agent can compare the two; or, if the archive has that file, move it out of the archive");
   }
 
-  void end() {
+  void withdrawFindings() {
     instance.findings().publish(SUBJECT, List.of());
   }
 }

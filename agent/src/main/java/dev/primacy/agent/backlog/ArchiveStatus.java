@@ -1,5 +1,6 @@
 package dev.primacy.agent.backlog;
 
+import dev.primacy.agent.backlog.BacklogChange.Status;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -8,8 +9,8 @@ import java.nio.file.Path;
 import java.util.regex.Pattern;
 
 /**
- * Reads and changes the marks in {@code pg_wal/archive_status}. Only {@link #sync} waits for the
- * disk.
+ * Reads and changes the status files in {@code pg_wal/archive_status}. Only {@link #sync} waits for
+ * the disk.
  */
 record ArchiveStatus(Path wal) {
 
@@ -20,33 +21,34 @@ record ArchiveStatus(Path wal) {
     return ARCHIVABLE.matcher(name).matches();
   }
 
-  Marks read() throws IOException {
-    return Marks.of(DurableFiles.names(directory()));
+  StatusFiles read() throws IOException {
+    return StatusFiles.parse(DurableFiles.names(directory()));
   }
 
-  /** Looks in the order in which the archiver renames a mark, so that it misses none. */
-  boolean isMarked(String name) {
-    return Files.exists(mark(name, Marks.READY)) || Files.exists(mark(name, Marks.DONE));
+  /** Looks in the order in which the archiver renames a status file, so that it misses none. */
+  boolean exists(String name) {
+    return Files.exists(resolve(name, StatusFiles.READY))
+        || Files.exists(resolve(name, StatusFiles.DONE));
   }
 
-  void markReady(String name) throws IOException {
-    replace(mark(name, Marks.DONE), mark(name, Marks.READY));
-  }
-
-  void markDone(String name) throws IOException {
-    replace(mark(name, Marks.READY), mark(name, Marks.DONE));
-  }
-
-  void unmark(String name) throws IOException {
-    Files.deleteIfExists(mark(name, Marks.READY));
-    Files.deleteIfExists(mark(name, Marks.DONE));
+  void set(String name, Status status) throws IOException {
+    Path ready = resolve(name, StatusFiles.READY);
+    Path done = resolve(name, StatusFiles.DONE);
+    switch (status) {
+      case READY -> replace(done, ready);
+      case DONE -> replace(ready, done);
+      case NONE -> {
+        Files.deleteIfExists(ready);
+        Files.deleteIfExists(done);
+      }
+    }
   }
 
   void sync() throws IOException {
     DurableFiles.syncDirectory(directory());
   }
 
-  Path mark(String name, String suffix) {
+  Path resolve(String name, String suffix) {
     return directory().resolve(name + suffix);
   }
 
@@ -54,12 +56,12 @@ record ArchiveStatus(Path wal) {
     return wal.resolve("archive_status");
   }
 
-  /** A rename keeps the mark's time, which tells how long the file has waited. */
-  private static void replace(Path old, Path mark) throws IOException {
+  /** A rename keeps the status file's time, which tells how long the file has waited. */
+  private static void replace(Path old, Path target) throws IOException {
     try {
-      DurableFiles.moveWithoutSync(old, mark);
+      DurableFiles.moveWithoutSync(old, target);
     } catch (NoSuchFileException e) {
-      Files.writeString(mark, "");
+      Files.writeString(target, "");
     }
   }
 }

@@ -26,7 +26,7 @@ public record Archiver(ProcessHandle process) {
         .toList();
   }
 
-  /** Makes the archiver read the marks now. By itself it may sleep for a minute. */
+  /** Makes the archiver read the status files now. By itself it may sleep for a minute. */
   public static void wake(LocalInstance instance) throws IOException {
     Optional<Postmaster> running =
         Postmaster.of(instance.config().dataDir()).filter(Postmaster::isAlive);

@@ -6,6 +6,7 @@ import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
 import java.io.IOException;
@@ -18,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the archiver out of a switchover's pause. A shutdown would wait until every file is
+ * Keeps the archiver out of a switchover's write gap. A shutdown would wait until every file is
  * archived, but the next primary can do that while clients write.
  */
 public final class ArchiverHandover {
@@ -48,21 +49,23 @@ public final class ArchiverHandover {
     preparing = goal instanceof Goal.PrepareSwitchover;
     stopping = goal instanceof Goal.StopPrimary;
     if (!preparing && !stopping && held.isPresent()) {
-      held.ifPresent(Archiver::release);
+      instance
+          .gate()
+          .runUnchecked(ChangeKind.ARCHIVER_CLEANUP, () -> held.ifPresent(Archiver::release));
       held = Optional.empty();
     }
   }
 
   /**
    * Is called while clients still write. Without a way to ask the archive, only the archiver's own
-   * mark can tell whether its last file arrived. So then it gets a moment to finish that file.
+   * status file can tell whether its last file arrived. So then it gets a moment to finish that
+   * file.
    */
   public void prepare() throws IOException, SQLException {
     Optional<Postmaster> postmaster = Postmaster.of(instance.config().dataDir());
     Optional<Archiver> archiver =
         preparing && postmaster.isPresent() ? Archiver.of(postmaster.get()) : Optional.empty();
-    if (archiver.isPresent()) {
-      archiver.get().hold();
+    if (archiver.isPresent() && instance.gate().run(ChangeKind.ROLE, archiver.get()::hold)) {
       held = archiver;
       if (!archive.isConfigured()) {
         Deadline.in(FOR_CURRENT_FILE, () -> !preparing)
@@ -79,16 +82,16 @@ public final class ArchiverHandover {
           Duration.ZERO,
           () -> {
             try {
-              endArchiver(postmaster.get());
+              instance.gate().run(ChangeKind.ROLE, () -> terminateArchiver(postmaster.get()));
             } catch (IOException | SQLException e) {
               LOGGER.warn(
-                  "cannot end the archiver, so the stop waits for it: {}", FailureText.of(e));
+                  "cannot terminate the archiver, so the stop waits for it: {}", FailureText.of(e));
             }
           });
     }
   }
 
-  private void endArchiver(Postmaster postmaster) throws IOException, SQLException {
+  private void terminateArchiver(Postmaster postmaster) throws IOException, SQLException {
     Optional<Archiver> found = Archiver.of(postmaster);
     if (found.isEmpty()) {
       return;
@@ -109,14 +112,16 @@ public final class ArchiverHandover {
     List<ProcessHandle> command = archiver.descendants().toList();
     archiver.destroyForcibly();
     LOGGER.info(
-        "the agent ended the archiver after the last checkpoint; the next primary archives the rest");
+        "the agent terminated the archiver after the last checkpoint; the next primary archives the rest");
     // Its command goes on for a while, because cp would leave half a file in the archive.
     BackgroundTask.named("archive-command-limit")
         .schedule(
             FOR_LAST_COMMAND,
             () -> {
               if (command.stream().anyMatch(ProcessHandle::isAlive)) {
-                Libc.killGroup((int) archiver.pid());
+                instance
+                    .gate()
+                    .run(ChangeKind.ARCHIVER_CLEANUP, () -> Libc.killGroup((int) archiver.pid()));
               }
             });
   }

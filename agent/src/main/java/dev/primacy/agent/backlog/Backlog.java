@@ -24,8 +24,8 @@ import java.util.stream.Stream;
  * @param late the numbers of the segments that earlier primaries have left. They are followed one
  *     by one, because some may be missing
  * @param history the history files of the chain's timelines are archived up to this timeline
- * @param owner the primary whose marks tell what was archived since. A standby's marks do not,
- *     because PostgreSQL marks all that it receives as done
+ * @param owner the primary whose status files tell what was archived since. A standby's status
+ *     files do not, because PostgreSQL creates a {@code .done} file for all that it receives
  */
 record Backlog(String next, NavigableSet<Long> late, int history, Optional<Owner> owner) {
 
@@ -42,13 +42,13 @@ record Backlog(String next, NavigableSet<Long> late, int history, Optional<Owner
   record Owner(long token, Timeline timeline) {}
 
   /** Begins the bookkeeping on a primary that writes the segment {@code current}. */
-  static Backlog first(SegmentChain chain, long current, Marks marks) {
+  static Backlog first(SegmentChain chain, long current, StatusFiles status) {
     long next =
-        marks.ready().stream()
+        status.ready().stream()
             .filter(chain::contains)
             .mapToLong(chain::number)
             .reduce(current, Math::min);
-    int waiting = histories(chain, marks.ready()).reduce(chain.timeline() + 1, Math::min);
+    int waiting = listHistories(chain, status.ready()).reduce(chain.timeline() + 1, Math::min);
     return new Backlog(chain.name(next), new TreeSet<>(), waiting - 1, Optional.empty());
   }
 
@@ -68,15 +68,15 @@ record Backlog(String next, NavigableSet<Long> late, int history, Optional<Owner
   }
 
   /** Returns the wanted segments before {@code end}, oldest first. */
-  List<Long> segments(SegmentChain chain, long end) {
+  List<Long> listWanted(SegmentChain chain, long end) {
     long first = Math.max(chain.firstFrom(next), end - MOST_LATE);
     return Stream.concat(
             late.headSet(Math.min(first, end)).stream(), LongStream.range(first, end).boxed())
         .toList();
   }
 
-  /** Takes in what the marks of the data directory with this token prove. */
-  Backlog advanced(SegmentChain chain, long token, Marks marks) {
+  /** Takes in what the status files of the data directory with this token prove. */
+  Backlog withProgress(SegmentChain chain, long token, StatusFiles status) {
     if (owner.isEmpty()
         || owner.get().token() != token
         || chain.timelines().noneMatch(owner.get().timeline()::equals)) {
@@ -84,19 +84,19 @@ record Backlog(String next, NavigableSet<Long> late, int history, Optional<Owner
     }
     int own = owner.get().timeline().number();
     Predicate<String> counts = name -> chain.contains(name) && WalFileNames.timelineOf(name) <= own;
-    // Only a mark "done" proves something: a listing can miss a mark that is being made.
+    // Only a .done file proves something: a listing can miss a file that is being made.
     long waiting =
-        marks.ready().stream()
+        status.ready().stream()
             .filter(name -> name.compareTo(next) >= 0 && counts.test(name))
             .mapToLong(chain::number)
             .reduce(Long.MAX_VALUE, Math::min);
-    List<Long> done = marks.done().stream().filter(counts).map(chain::number).toList();
+    List<Long> done = status.done().stream().filter(counts).map(chain::number).toList();
     Optional<Long> last = done.stream().filter(n -> n < waiting).max(Long::compare);
-    int waitingHistory = histories(chain, marks.ready()).reduce(own + 1, Math::min);
+    int waitingHistory = listHistories(chain, status.ready()).reduce(own + 1, Math::min);
     return new Backlog(
-            later(next, last.map(n -> chain.name(n + 1)).orElse(next)),
+            max(next, last.map(n -> chain.name(n + 1)).orElse(next)),
             late,
-            histories(chain, marks.done())
+            listHistories(chain, status.done())
                 .filter(n -> n < waitingHistory)
                 .reduce(history, Math::max),
             owner)
@@ -104,7 +104,7 @@ record Backlog(String next, NavigableSet<Long> late, int history, Optional<Owner
   }
 
   /** Takes in what another node knows. What it says about a foreign timeline proves nothing. */
-  Backlog merged(SegmentChain chain, Backlog other) {
+  Backlog merge(SegmentChain chain, Backlog other) {
     if (!chain.hasTimelineOf(other.next)) {
       return this;
     }
@@ -113,7 +113,7 @@ record Backlog(String next, NavigableSet<Long> late, int history, Optional<Owner
     both.removeIf(segment -> !wants(chain, segment) || !other.wants(chain, segment));
     boolean isAncestor = chain.timelines().anyMatch(timeline -> timeline.number() == other.history);
     return new Backlog(
-        later(next, other.next),
+        max(next, other.next),
         both,
         isAncestor ? Math.max(history, other.history) : history,
         owner);
@@ -139,7 +139,7 @@ record Backlog(String next, NavigableSet<Long> late, int history, Optional<Owner
     return new Backlog(next, rest, history, owner);
   }
 
-  String text() {
+  String format() {
     StringBuilder ranges = new StringBuilder();
     for (long segment : late) {
       ranges.append(late.contains(segment - 1) ? "" : " " + segment);
@@ -179,14 +179,14 @@ record Backlog(String next, NavigableSet<Long> late, int history, Optional<Owner
     }
   }
 
-  private static IntStream histories(SegmentChain chain, Set<String> names) {
+  private static IntStream listHistories(SegmentChain chain, Set<String> names) {
     return names.stream()
         .filter(WalFileNames::isHistory)
         .filter(chain::hasTimelineOf)
         .mapToInt(WalFileNames::timelineOf);
   }
 
-  private static String later(String one, String other) {
+  private static String max(String one, String other) {
     return one.compareTo(other) >= 0 ? one : other;
   }
 }

@@ -1,5 +1,7 @@
 package dev.primacy.agent.backlog;
 
+import dev.primacy.agent.backlog.BacklogChange.SetStatus;
+import dev.primacy.agent.backlog.BacklogChange.Status;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
@@ -10,17 +12,15 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 
 /**
- * Holds this node's {@link Backlog}, and makes PostgreSQL's marks agree with it. A promotion takes
- * this object's lock, so no method holds it during a sync, a query or a command.
+ * Holds this node's {@link Backlog}, and makes PostgreSQL's status files agree with it. A promotion
+ * takes this object's lock, so no method holds it during a sync, a query or a command.
  */
 final class BacklogStore {
 
@@ -74,13 +74,13 @@ final class BacklogStore {
           DurableFiles.read(file())
               .flatMap(Backlog::parse)
               .filter(saved -> chain.hasTimelineOf(saved.next()))
-              .map(saved -> earlier.map(old -> saved.merged(chain, old)).orElse(saved))
+              .map(saved -> earlier.map(old -> saved.merge(chain, old)).orElse(saved))
               .or(() -> earlier);
       token = present;
     }
     known = known.filter(backlog -> chain.hasTimelineOf(backlog.next()));
     if (known.isPresent() && known.get().owner().isPresent()) {
-      known = Optional.of(known.get().advanced(chain, token.orElse(0), status.read()));
+      known = Optional.of(known.get().withProgress(chain, token.orElse(0), status.read()));
     }
   }
 
@@ -98,32 +98,20 @@ final class BacklogStore {
             : ofPrimary;
     Backlog merged =
         read(view)
-            .map(own -> own.merged(chain, reached))
+            .map(own -> own.merge(chain, reached))
             .orElse(reached)
             .withOwner(Optional.empty());
     known = Optional.of(merged);
     return merged;
   }
 
-  /** Marks the files of a standby, so that a promotion has only the last second's left. */
-  synchronized void markStandby(View view, Backlog backlog) throws IOException {
+  /** Holds the lock, so that no round undoes what a promotion has set. */
+  synchronized void setStatus(View view, SetStatus change) throws IOException {
     check(view);
-    Marks marks = status.read();
-    for (String name : DurableFiles.names(directory.wal())) {
-      if (!ArchiveStatus.isArchivable(name)) {
-        continue;
-      }
-      boolean isAhead =
-          WalFileNames.isHistory(name)
-              ? WalFileNames.timelineOf(name) > view.chain().timeline()
-              : view.chain().number(name) >= view.end();
-      if (!isAhead || marks.ready().contains(name)) {
-        mark(name, !isAhead && backlog.wants(view.chain(), name), marks);
-      }
-    }
+    status.set(change.name(), change.status());
   }
 
-  /** Prepares the marks of a standby whose WAL ends at {@code end} for its promotion. */
+  /** Prepares the status files of a standby whose WAL ends at {@code end} for its promotion. */
   synchronized void promote(Position end, Timeline next) throws IOException {
     outdateViews();
     List<String> files = DurableFiles.names(directory.wal());
@@ -131,12 +119,12 @@ final class BacklogStore {
     Lineage lineage = directory.history().lineage(end.timeline().number());
     SegmentChain chain = new SegmentChain(lineage.forkedAt(end.lsn(), next), bytes);
     refresh(new SegmentChain(lineage, bytes));
-    // Without this mark, PostgreSQL renames the last segment to .partial and archives it. Two
+    // Without .done, PostgreSQL renames the last segment to .partial and archives it. Two
     // promotions would offer that name with two contents, and pg_rewind would miss the file.
     String last = chain.name(chain.firstOwn()).substring(8);
     for (String name : files) {
       if (name.endsWith(last) && WalFileNames.isSegment(name) && !chain.contains(name)) {
-        status.markDone(name);
+        status.set(name, Status.DONE);
       }
     }
     if (known.isPresent()) {
@@ -171,8 +159,10 @@ final class BacklogStore {
     return bytes;
   }
 
-  /** Reads an old primary's marks for the last time. Under its next token they prove nothing. */
-  synchronized void readOwnMarks() throws IOException {
+  /**
+   * Reads an old primary's status files for the last time. Under its next token they prove nothing.
+   */
+  synchronized void readOwnStatus() throws IOException {
     if (known.isEmpty() ? Files.exists(file()) : known.get().owner().isPresent()) {
       refresh(
           new SegmentChain(
@@ -188,53 +178,19 @@ final class BacklogStore {
     return Optional.of(new Backlog.Owner(token.orElse(0), chain.lineage().current()));
   }
 
-  /**
-   * Marks the files of earlier timelines. Those that a restore does not read are marked as done,
-   * because PostgreSQL would archive any old segment without a mark, even half of one.
-   */
   private void takeOver(SegmentChain chain, Backlog backlog, List<String> files)
       throws IOException {
-    Marks marks = status.read();
-    Set<String> offered = new HashSet<>();
-    for (String name : files) {
-      if (!ArchiveStatus.isArchivable(name) || WalFileNames.timelineOf(name) >= chain.timeline()) {
-        continue;
-      }
-      boolean wanted = backlog.wants(chain, name);
-      // A segment without a mark may lack its padding, or is only kept for reuse.
-      boolean leftAlone =
-          WalFileNames.isSegment(name)
-              && !marks.has(name)
-              && (wanted || chain.number(name) > chain.firstOwn());
-      if (!leftAlone) {
-        mark(name, wanted, marks);
-        offered.add(name);
-      }
+    for (SetStatus change : BacklogPlan.planTakeover(chain, backlog, files, status.read())) {
+      status.set(change.name(), change.status());
     }
-    List<Long> late = backlog.segments(chain, chain.firstOwn());
-    for (long segment : late) {
-      String name = chain.name(segment);
-      if (marks.has(name) && !offered.contains(name)) {
-        status.unmark(name); // its file is gone
-      }
-    }
+    List<Long> late = backlog.listWanted(chain, chain.firstOwn());
     known = Optional.of(backlog.withLate(late).withOwner(ownerOn(chain)));
   }
 
-  private void mark(String name, boolean wanted, Marks marks) throws IOException {
-    boolean isReady = marks.ready().contains(name);
-    boolean isDone = marks.done().contains(name);
-    if (wanted && (isDone || !isReady)) {
-      status.markReady(name);
-    } else if (!wanted && (isReady || !isDone)) {
-      status.markDone(name);
-    }
-  }
-
-  /** Saves the backlog if it has changed, after the marks on which it relies. */
+  /** Saves the backlog if it has changed, after the status files on which it relies. */
   void save(View view) throws IOException {
     synchronized (saving) {
-      Optional<String> text = known().map(Backlog::text);
+      Optional<String> text = known().map(Backlog::format);
       if (text.isPresent() && !text.equals(DurableFiles.read(file()))) {
         status.sync();
         check(view);
@@ -247,11 +203,11 @@ final class BacklogStore {
     return known;
   }
 
-  /** Ends the bookkeeping, because nothing is archived. */
-  synchronized void forget(View view) throws IOException {
+  /** Ends the bookkeeping, because nothing is archived. Returns whether there was any. */
+  synchronized boolean forget(View view) throws IOException {
     check(view);
     known = Optional.empty();
-    Files.deleteIfExists(file());
+    return Files.deleteIfExists(file());
   }
 
   private Path file() {

@@ -10,11 +10,10 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.Set;
-import java.util.function.Predicate;
 
 /**
  * A directory for waiting segments that are older than this node's slot. A slot cannot begin in the
- * past, and a standby removes old segments whatever their marks say.
+ * past, and a standby removes old segments whatever their status files say.
  */
 record KeptSegments(Path wal) {
 
@@ -25,7 +24,7 @@ record KeptSegments(Path wal) {
     boolean copyTo(Path draft) throws IOException, SQLException;
   }
 
-  Set<String> names() throws IOException {
+  Set<String> list() throws IOException {
     return Files.isDirectory(directory()) ? Set.copyOf(DurableFiles.names(directory())) : Set.of();
   }
 
@@ -35,7 +34,7 @@ record KeptSegments(Path wal) {
 
   /** Leaves as much space free as waiting WAL takes. That WAL may have filled its source's disk. */
   void add(String name, long bytes, Source source) throws IOException, SQLException {
-    long waiting = 1L + names().size() + new ArchiveStatus(wal).read().ready().size();
+    long waiting = 1L + list().size() + new ArchiveStatus(wal).read().ready().size();
     if (CopySpace.lacks(wal, waiting * bytes)) {
       throw new IOException("the disk of " + wal + " has too little space for more waiting WAL");
     }
@@ -72,13 +71,8 @@ record KeptSegments(Path wal) {
     DurableFiles.move(directory().resolve(name), wal.resolve(name));
   }
 
-  /** Deletes all other segments, and their drafts. */
-  void retain(Predicate<String> wanted) throws IOException {
-    for (String name : names()) {
-      if (!wanted.test(name.substring(0, Math.min(24, name.length())))) {
-        Files.deleteIfExists(directory().resolve(name));
-      }
-    }
+  void delete(String file) throws IOException {
+    Files.deleteIfExists(directory().resolve(file));
   }
 
   private Path directory() {

@@ -35,22 +35,24 @@ final class PeerWal implements AutoCloseable {
   }
 
   boolean archives() throws SQLException {
-    return column("select pg_catalog.current_setting(?)", "archive_mode").contains("on");
+    return queryColumn("select pg_catalog.current_setting(?)", "archive_mode").contains("on");
   }
 
-  /** Also reads the node's marks, so the answer is up to date even if its agent does not run. */
-  Optional<Backlog> backlog(SegmentChain chain) throws SQLException {
-    Optional<Backlog> saved = Backlog.parse(text(Backlog.FILE));
+  /**
+   * Also reads the node's status files, so the answer is up to date even if its agent does not run.
+   */
+  Optional<Backlog> readBacklog(SegmentChain chain) throws SQLException {
+    Optional<Backlog> saved = Backlog.parse(readText(Backlog.FILE));
     Optional<Long> token = saved.flatMap(Backlog::owner).map(Backlog.Owner::token);
-    return token.isPresent() && text(DataDirectory.TOKEN).strip().equals(token.get().toString())
-        ? Optional.of(saved.orElseThrow().advanced(chain, token.get(), marks()))
+    return token.isPresent() && readText(DataDirectory.TOKEN).strip().equals(token.get().toString())
+        ? Optional.of(saved.orElseThrow().withProgress(chain, token.get(), readStatus()))
         : saved;
   }
 
   /** Returns the paths of its waiting files, by name. Only these are known to be complete. */
-  Map<String, String> waiting() throws SQLException {
+  Map<String, String> listWaiting() throws SQLException {
     Map<String, String> paths = new TreeMap<>();
-    marks().ready().forEach(name -> paths.put(name, "pg_wal/" + name));
+    readStatus().ready().forEach(name -> paths.put(name, "pg_wal/" + name));
     String kept = "pg_wal/" + KeptSegments.DIRECTORY;
     list(kept).forEach(name -> paths.put(name, kept + "/" + name));
     return paths;
@@ -70,19 +72,19 @@ final class PeerWal implements AutoCloseable {
     return read(path, 0, 1).length == 1;
   }
 
-  private Marks marks() throws SQLException {
-    return Marks.of(list("pg_wal/archive_status"));
+  private StatusFiles readStatus() throws SQLException {
+    return StatusFiles.parse(list("pg_wal/archive_status"));
   }
 
   private List<String> list(String directory) throws SQLException {
-    return column("select pg_catalog.pg_ls_dir(?, true, false)", directory);
+    return queryColumn("select pg_catalog.pg_ls_dir(?, true, false)", directory);
   }
 
-  private List<String> column(String query, String argument) throws SQLException {
+  private List<String> queryColumn(String query, String argument) throws SQLException {
     return Queries.all(connection, query, row -> row.getString(1), argument);
   }
 
-  private String text(String path) throws SQLException {
+  private String readText(String path) throws SQLException {
     return new String(read(path, 0, PIECE), StandardCharsets.UTF_8);
   }
 

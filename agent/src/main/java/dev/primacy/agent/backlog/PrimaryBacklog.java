@@ -1,6 +1,9 @@
 package dev.primacy.agent.backlog;
 
 import dev.primacy.agent.archive.WalArchive;
+import dev.primacy.agent.backlog.BacklogChange.Offer;
+import dev.primacy.agent.backlog.BacklogChange.WakeArchiver;
+import dev.primacy.agent.backlog.BacklogPlan.WalFiles;
 import dev.primacy.agent.backlog.BacklogStore.View;
 import dev.primacy.agent.copy.CopySource;
 import dev.primacy.api.v1.ServerFinding;
@@ -10,7 +13,7 @@ import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.WalOriginals;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.wal.WalFileNames;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,6 +43,7 @@ final class PrimaryBacklog {
 
   private final LocalInstance instance;
   private final BacklogStore store;
+  private final BacklogEditor editor;
   private final Path wal;
   private final ArchiveStatus status;
   private final KeptSegments kept;
@@ -52,6 +56,7 @@ final class PrimaryBacklog {
   PrimaryBacklog(LocalInstance instance, BacklogStore store, WalArchive archive) {
     this.instance = instance;
     this.store = store;
+    this.editor = new BacklogEditor(instance, store);
     this.wal = instance.directory().wal();
     this.status = new ArchiveStatus(wal);
     this.kept = new KeptSegments(wal);
@@ -59,21 +64,22 @@ final class PrimaryBacklog {
   }
 
   /** Returns the oldest segment that the slot must keep; empty if that is not known. */
-  OptionalLong advance(View view, ArchiveState state, Collection<String> nodes, boolean paused)
-      throws IOException {
+  OptionalLong advance(View view, ArchiveState state, Collection<String> nodes)
+      throws IOException, SQLException {
     SegmentChain chain = view.chain();
-    if (!paused && store.adopt(view)) {
-      Archiver.wake(instance);
+    if (instance.gate().call(ChangeKind.ARCHIVE, () -> store.adopt(view)).orElse(false)) {
+      editor.apply(view, List.of(new WakeArchiver()));
     }
     if (store.read(view).filter(backlog -> store.isOwner(chain, backlog)).isEmpty()) {
       return OptionalLong.empty();
     }
     store.change(view, backlog -> withoutRemoved(view, backlog));
-    store.save(view);
+    editor.saveBacklog(view);
     Backlog backlog = store.read(view).orElseThrow();
-    List<Long> hole = offerLate(view, backlog, paused);
+    List<Long> hole = offerLate(view, backlog);
     if (hole.isEmpty()) {
-      Files.deleteIfExists(confirmation()); // it must not count for a later hole
+      // It must not count for a later hole.
+      instance.gate().run(ChangeKind.NOTES, () -> Files.deleteIfExists(confirmationFile()));
     } else if (isBackedUpAfter(chain, hole.getLast())) {
       LOGGER.info(
           "a backup is newer than the hole in the archive, which lacks {}", chain.describe(hole));
@@ -81,19 +87,19 @@ final class PrimaryBacklog {
     }
     instance
         .findings()
-        .publish(SUBJECT, hole.isEmpty() ? List.of() : List.of(finding(chain, hole)));
+        .publish(SUBJECT, hole.isEmpty() ? List.of() : List.of(describeHole(chain, hole)));
     Optional<String> refused =
         Optional.of(state.lastFailed())
             .filter(ArchiveStatus::isArchivable)
-            .filter(name -> Files.exists(status.mark(name, Marks.READY)));
-    comparison.compareIfDue(view, refused, hole, paused);
-    boolean isInherited =
-        refused.filter(name -> WalFileNames.timelineOf(name) < chain.timeline()).isPresent();
-    if (!paused && (isInherited || !hole.isEmpty())) {
+            .filter(name -> Files.exists(status.resolve(name, StatusFiles.READY)));
+    comparison.compareIfDue(view, refused, hole);
+    if (refused.filter(chain::isInherited).isPresent() || !hole.isEmpty()) {
       for (String node : nodes) {
         searches
             .computeIfAbsent(node, _ -> BackgroundTask.named("backlog-search"))
-            .start(BETWEEN_SEARCHES, () -> Address.parse(node).ifPresent(a -> ask(view, a, hole)));
+            .start(
+                BETWEEN_SEARCHES,
+                () -> Address.parse(node).ifPresent(a -> searchNode(view, a, hole)));
       }
     }
     long next = chain.firstFrom(backlog.next());
@@ -104,7 +110,7 @@ final class PrimaryBacklog {
             .orElse(next));
   }
 
-  /** A primary removes a segment and its mark only after it was archived. */
+  /** A primary removes a segment and its status file only after it was archived. */
   private Backlog withoutRemoved(View view, Backlog backlog) {
     LongPredicate isGone = segment -> Files.notExists(wal.resolve(view.chain().name(segment)));
     long next = view.chain().firstFrom(backlog.next());
@@ -121,77 +127,68 @@ final class PrimaryBacklog {
         .withoutLate(seenWaiting.stream().filter(isGone::test).toList());
   }
 
-  /** Marks the late segments that this node has by now, and returns those that it lacks. */
-  private List<Long> offerLate(View view, Backlog backlog, boolean paused) throws IOException {
-    Set<String> aside = kept.names();
-    List<Long> hole = new ArrayList<>();
-    boolean offered = false;
-    for (long segment : backlog.late().headSet(view.chain().firstOwn())) {
-      String name = view.chain().name(segment);
+  /** Offers the late segments that this node has by now, and returns those that it lacks. */
+  private List<Long> offerLate(View view, Backlog backlog) throws IOException, SQLException {
+    SegmentChain chain = view.chain();
+    Set<String> aside = kept.list();
+    Set<String> complete = new HashSet<>();
+    List<String> awaited = new ArrayList<>();
+    for (long segment : backlog.late().headSet(chain.firstOwn())) {
+      String name = chain.name(segment);
       // An operator may still be copying it here.
-      boolean isHere = wal.resolve(name).toFile().length() == view.chain().segmentBytes();
-      if (seenWaiting.contains(segment) || (isHere && status.isMarked(name))) {
+      if (wal.resolve(name).toFile().length() == chain.segmentBytes()) {
+        complete.add(name);
+      }
+      if (complete.contains(name) && status.exists(name)) {
         seenWaiting.add(segment);
-      } else if (!isHere && !aside.contains(name)) {
-        hole.add(segment);
-      } else if (!paused) {
-        store.check(view);
-        if (aside.contains(name)) {
-          kept.moveIntoWal(name);
-        }
-        new SwitchPadding(wal, view.chain()).complete(name, new WalOriginals(instance)::keep);
-        status.markReady(name);
-        seenWaiting.add(segment);
-        offered = true;
+      } else if (!seenWaiting.contains(segment)) {
+        awaited.add(name);
       }
     }
-    if (offered) {
-      Archiver.wake(instance);
+    WalFiles files = new WalFiles(complete, status.read(), aside);
+    for (BacklogChange change : BacklogPlan.planPrimary(chain, backlog, awaited, files)) {
+      if (!editor.apply(view, List.of(change))) {
+        break;
+      }
+      if (change instanceof Offer(String name)) {
+        seenWaiting.add(chain.number(name));
+      }
     }
-    if (!paused) {
-      kept.retain(name -> backlog.wants(view.chain(), name) && !status.isMarked(name));
-    }
-    return hole;
+    awaited.removeIf(name -> complete.contains(name) || aside.contains(name));
+    return awaited.stream().map(chain::number).toList();
   }
 
   /** Learns what another node knows to be archived, and fetches what it has of the hole. */
-  private void ask(View view, Address node, List<Long> hole) {
+  private void searchNode(View view, Address node, List<Long> hole) {
     SegmentChain chain = view.chain();
     try (PeerWal peer = new PeerWal(instance.config(), node)) {
-      Optional<Backlog> its = peer.backlog(chain).filter(b -> chain.hasTimelineOf(b.next()));
+      Optional<Backlog> its = peer.readBacklog(chain).filter(b -> chain.hasTimelineOf(b.next()));
       if (its.isPresent()) {
         withdrawArchived(view, its.get());
       }
-      Map<String, String> waiting = hole.isEmpty() ? Map.of() : peer.waiting();
+      Map<String, String> waiting = hole.isEmpty() ? Map.of() : peer.listWaiting();
       for (long segment : hole) {
         String name = chain.name(segment);
         String path = waiting.get(name);
-        if (path != null && !kept.has(name) && !status.isMarked(name)) {
+        if (path != null && !kept.has(name) && !status.exists(name)) {
           store.check(view);
-          kept.add(
-              name, chain.segmentBytes(), draft -> peer.copy(path, chain.segmentBytes(), draft));
+          KeptSegments.Source source = draft -> peer.copy(path, chain.segmentBytes(), draft);
+          instance
+              .gate()
+              .run(ChangeKind.ARCHIVE, () -> kept.add(name, chain.segmentBytes(), source));
         }
       }
     } catch (IOException | SQLException e) {
+      // That node may be gone for good. The hole or the failing archiver is reported.
       LOGGER.debug("cannot ask {} for WAL that waits for the archive", node, e);
     }
   }
 
-  private void withdrawArchived(View view, Backlog other) throws IOException {
+  private void withdrawArchived(View view, Backlog other) throws IOException, SQLException {
     SegmentChain chain = view.chain();
     Backlog own = store.read(view).orElse(other);
-    List<String> archived =
-        status.read().ready().stream()
-            .filter(name -> own.wants(chain, name) && !other.wants(chain, name))
-            .filter(name -> WalFileNames.timelineOf(name) < chain.timeline())
-            .sorted()
-            .toList();
-    for (String name : archived) {
-      status.markDone(name);
-    }
-    store.change(view, backlog -> backlog.merged(chain, other));
-    if (!archived.isEmpty()) {
-      Archiver.wake(instance);
+    if (editor.apply(view, BacklogPlan.planWithdrawal(chain, own, other, status.read()))) {
+      store.change(view, backlog -> backlog.merge(chain, other));
     }
   }
 
@@ -208,26 +205,27 @@ final class PrimaryBacklog {
         return true;
       }
     }
-    return Files.exists(confirmation());
+    return Files.exists(confirmationFile());
   }
 
-  private Path confirmation() {
+  private Path confirmationFile() {
     return instance.config().stateDir().resolve("backup-taken");
   }
 
-  private ServerFinding finding(SegmentChain chain, List<Long> hole) {
+  private ServerFinding describeHole(SegmentChain chain, List<Long> hole) {
     return Findings.problem(
         ServerFindingKind.SERVER_FINDING_KIND_ARCHIVE_HOLE,
         "",
         ("an earlier primary left %s unarchived, and no other node has supplied that WAL so far; a"
-                + " restore from an older backup would end there without an error; take a new"
-                + " backup, and if this message then stays, type on this node: touch %s")
-            .formatted(chain.describe(hole), confirmation()));
+                + " restore from an older backup would end there without an error")
+            .formatted(chain.describe(hole)),
+        "take a new backup, and if this message then stays, type on this node: touch "
+            + confirmationFile());
   }
 
   /** Withdraws the findings of a node that is no archiving primary. */
-  void end() {
+  void withdrawFindings() {
     instance.findings().publish(SUBJECT, List.of());
-    comparison.end();
+    comparison.withdrawFindings();
   }
 }

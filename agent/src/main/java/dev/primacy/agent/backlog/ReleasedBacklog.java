@@ -1,5 +1,6 @@
 package dev.primacy.agent.backlog;
 
+import dev.primacy.agent.backlog.BacklogChange.Status;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.DataDirectory;
 import java.io.IOException;
@@ -20,7 +21,7 @@ public final class ReleasedBacklog {
     if (follows && Files.exists(notes)) {
       ArchiveStatus status = new ArchiveStatus(directory.wal());
       for (String name : status.read().ready()) {
-        status.markDone(name);
+        status.set(name, Status.DONE);
       }
       status.sync();
     }

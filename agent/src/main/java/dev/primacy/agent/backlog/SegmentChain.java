@@ -27,6 +27,11 @@ record SegmentChain(Lineage lineage, long segmentBytes) {
     return timelines().anyMatch(timeline -> timeline.number() == WalFileNames.timelineOf(name));
   }
 
+  /** Whether an earlier primary wrote the file. */
+  boolean isInherited(String name) {
+    return WalFileNames.timelineOf(name) < timeline();
+  }
+
   long number(Lsn position) {
     return position.value() / segmentBytes;
   }

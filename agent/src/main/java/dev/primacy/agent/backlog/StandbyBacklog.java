@@ -1,5 +1,6 @@
 package dev.primacy.agent.backlog;
 
+import dev.primacy.agent.backlog.BacklogPlan.WalFiles;
 import dev.primacy.agent.backlog.BacklogStore.View;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
@@ -10,8 +11,8 @@ import dev.primacy.os.FailureText;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.WalOriginals;
 import dev.primacy.postgres.config.SlotLimit;
+import dev.primacy.postgres.gate.ChangeKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,20 +23,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Keeps a standby able to archive all that its primary has not archived yet. */
 final class StandbyBacklog implements AutoCloseable {
 
-  private static final Logger LOGGER = LoggerFactory.getLogger(StandbyBacklog.class);
   private static final String SUBJECT = "WAL that waits for the archive";
   private static final String FETCHING = "the agent is fetching that WAL from the primary";
   // A new clone lacks the segment that a healthy archiver is just taking.
   private static final int QUIET_ROUNDS = 2;
+  private static final Duration AFTER_REFUSAL = Duration.ofSeconds(5);
 
   private final LocalInstance instance;
   private final BacklogStore store;
+  private final BacklogEditor editor;
   private final Path wal;
   private final KeptSegments kept;
   private final BackgroundTask polls = BackgroundTask.named("backlog-of-primary");
@@ -47,72 +47,56 @@ final class StandbyBacklog implements AutoCloseable {
   StandbyBacklog(LocalInstance instance, BacklogStore store) {
     this.instance = instance;
     this.store = store;
+    this.editor = new BacklogEditor(instance, store);
     this.wal = instance.directory().wal();
     this.kept = new KeptSegments(wal);
   }
 
   /** Returns at once, so that a silent primary holds up nothing after a promotion. */
-  void follow(View view, ArchiveState state, Address upstream, boolean paused) {
+  void follow(View view, ArchiveState state, Address upstream) {
     polls.start(
         Duration.ZERO,
         () -> {
           try {
-            poll(view, state, upstream, paused);
+            poll(view, state, upstream);
           } catch (IOException | SQLException e) {
-            LOGGER.debug("cannot follow the primary's archiver; the next round tries again", e);
             disconnect();
+            throw e;
           }
         });
   }
 
-  private void poll(View view, ArchiveState state, Address upstream, boolean paused)
+  private void poll(View view, ArchiveState state, Address upstream)
       throws IOException, SQLException {
-    PeerWal peer = connected(upstream);
-    Optional<Backlog> ofPrimary = peer.backlog(view.chain());
+    PeerWal peer = connect(upstream);
+    Optional<Backlog> ofPrimary = peer.readBacklog(view.chain());
     if (ofPrimary.isEmpty()) {
-      if (!paused && !peer.archives()) {
-        store.forget(view);
-        kept.retain(_ -> false);
+      if (!peer.archives()) {
+        editor.apply(view, BacklogPlan.planWithoutArchive(kept.list()));
         instance.findings().publish(SUBJECT, List.of());
       }
       return;
     }
     Backlog backlog = store.follow(view, ofPrimary.get());
-    List<Long> wanted = backlog.segments(view.chain(), view.end());
-    Set<String> inWal = Set.copyOf(DurableFiles.names(wal));
-    store.save(view);
-    if (paused) {
-      progress = "the agent fetches that WAL when it is resumed";
-    } else {
-      completePadding(view.chain(), wanted, inWal);
-      store.markStandby(view, backlog);
-      kept.retain(name -> backlog.wants(view.chain(), name));
-    }
+    editor.saveBacklog(view);
+    WalFiles files =
+        new WalFiles(
+            Set.copyOf(DurableFiles.names(wal)), new ArchiveStatus(wal).read(), kept.list());
+    editor.apply(view, BacklogPlan.planStandby(view, backlog, files));
     long slot = state.slot().map(view.chain()::number).orElse(view.end());
-    Set<String> aside = kept.names();
-    // The primary itself reports what it lacks.
-    Set<String> offered = backlog.late().isEmpty() ? Set.of() : peer.waiting().keySet();
-    List<Long> lacking = new ArrayList<>();
-    List<String> toKeep = new ArrayList<>();
-    for (long segment : wanted) {
-      String name = view.chain().name(segment);
-      boolean lacks =
-          !inWal.contains(name) && (!backlog.late().contains(segment) || offered.contains(name));
-      if (!aside.contains(name) && (lacks || (segment < slot && inWal.contains(name)))) {
-        toKeep.add(name);
-        lacking.addAll(lacks ? List.of(segment) : List.of());
-      }
-    }
-    long segments = view.end() - slot + aside.size() + toKeep.size();
+    Set<String> onPrimary = backlog.late().isEmpty() ? Set.of() : peer.listWaiting().keySet();
+    List<Long> toKeep = BacklogPlan.planCopies(view, backlog, files, slot, onPrimary);
+    long segments = view.end() - slot + kept.list().size() + toKeep.size();
     if (state.limitBytes() >= 0 && segments * state.segmentBytes() > state.limitBytes()) {
       progress =
           "more WAL waits than max_slot_wal_keep_size allows, so repair the archiver or raise that limit";
     } else if (state.slot().isEmpty() && exceedsDisk(segments * state.segmentBytes())) {
       progress = "more WAL waits than this node's disk can keep, so repair the archiver";
-    } else if (!paused && !toKeep.isEmpty()) {
-      copies.start(Duration.ZERO, () -> keep(view, upstream, toKeep));
+    } else if (!toKeep.isEmpty()) {
+      copies.start(Duration.ZERO, () -> copyAll(view, upstream, toKeep));
     }
-    report(view, lacking);
+    report(
+        view, toKeep.stream().filter(n -> !files.inWal().contains(view.chain().name(n))).toList());
   }
 
   /** Copies must not take the space that was freed when the archive's slot was given up. */
@@ -123,34 +107,35 @@ final class StandbyBacklog implements AutoCloseable {
         .isPresent();
   }
 
-  private void completePadding(SegmentChain chain, List<Long> wanted, Set<String> inWal)
-      throws IOException {
-    Set<String> checked = new ArchiveStatus(wal).read().ready();
-    for (long segment : wanted) {
-      String name = chain.name(segment);
-      if (inWal.contains(name) && !checked.contains(name)) {
-        new SwitchPadding(wal, chain).complete(name, new WalOriginals(instance)::keep);
-      }
-    }
-  }
-
   /** Begins with the newest segments, because the archiver takes the oldest meanwhile. */
-  private void keep(View view, Address upstream, List<String> names) {
+  private void copyAll(View view, Address upstream, List<Long> segments)
+      throws IOException, SQLException {
     long bytes = view.chain().segmentBytes();
     try (PeerWal peer = new PeerWal(instance.config(), upstream)) {
-      Map<String, String> waiting = peer.waiting();
-      for (String name : names.reversed()) {
+      Map<String, String> waiting = peer.listWaiting();
+      for (long segment : segments.reversed()) {
         store.check(view);
-        String path = waiting.get(name);
-        if (Files.exists(wal.resolve(name))) {
-          kept.addOwn(name, bytes);
-        } else if (path != null) {
-          kept.add(name, bytes, draft -> peer.copy(path, bytes, draft));
+        String name = view.chain().name(segment);
+        if (!instance.gate().run(ChangeKind.ARCHIVE, () -> copy(name, bytes, peer, waiting))) {
+          progress = "the agent fetches that WAL when it is resumed";
+          copies.postpone(AFTER_REFUSAL);
+          return;
         }
         progress = FETCHING;
       }
     } catch (IOException | SQLException e) {
       progress = "the agent cannot fetch that WAL, and tries again: " + FailureText.of(e);
+      throw e;
+    }
+  }
+
+  private void copy(String name, long bytes, PeerWal peer, Map<String, String> waiting)
+      throws IOException, SQLException {
+    String path = waiting.get(name);
+    if (Files.exists(wal.resolve(name))) {
+      kept.addOwn(name, bytes);
+    } else if (path != null) {
+      kept.add(name, bytes, draft -> peer.copy(path, bytes, draft));
     }
   }
 
@@ -163,13 +148,14 @@ final class StandbyBacklog implements AutoCloseable {
           Findings.problem(
               ServerFindingKind.SERVER_FINDING_KIND_UNARCHIVED_WAL_NOT_KEPT,
               "",
-              "this node lacks %s, which the primary has not archived yet; its promotion could leave a hole in the archive; %s"
-                  .formatted(view.chain().describe(lacking), progress)));
+              "this node lacks %s, which the primary has not archived yet; its promotion could leave a hole in the archive"
+                  .formatted(view.chain().describe(lacking)),
+              progress));
     }
     instance.findings().publish(SUBJECT, found);
   }
 
-  private PeerWal connected(Address upstream) throws IOException, SQLException {
+  private PeerWal connect(Address upstream) throws IOException, SQLException {
     Optional<PeerWal> open = primary.filter(peer -> peer.address().equals(upstream));
     if (open.isPresent()) {
       return open.get();

@@ -38,7 +38,7 @@ record LogicalSlot(
   }
 
   /** Returns the failover slots that a consumer can use if their server is or becomes primary. */
-  static List<String> ready(List<LogicalSlot> slots) {
+  static List<String> listReady(List<LogicalSlot> slots) {
     return slots.stream()
         .filter(s -> s.failover && s.valid && !s.temporary)
         .map(LogicalSlot::name)

@@ -33,7 +33,7 @@ final class LogicalSlotFindings {
 
   private LogicalSlotFindings() {}
 
-  static List<ServerFinding> ofPrimary(
+  static List<ServerFinding> checkPrimary(
       SuperuserSession session, SlotSupport support, List<LogicalSlot> slots) throws SQLException {
     List<ServerFinding> found = new ArrayList<>();
     for (LogicalSlot slot : slots) {
@@ -42,10 +42,11 @@ final class LogicalSlotFindings {
         continue;
       }
       if (support != SlotSupport.FAILOVER) {
-        found.add(wouldBeLost(name, "plan for that, or upgrade to PostgreSQL 17.7, 18.1 or later"));
+        found.add(
+            describeRisk(name, "plan for that, or upgrade to PostgreSQL 17.7, 18.1 or later"));
       } else if (!slot.failover()) {
         found.add(
-            wouldBeLost(
+            describeRisk(
                 name,
                 ("to keep it, stop the consumer and run: alter subscription NAME set (failover = true),"
                         + " or for another consumer: psql 'dbname=NAME replication=database' -c"
@@ -57,47 +58,51 @@ final class LogicalSlotFindings {
                 SERVER_FINDING_KIND_LOGICAL_SLOT_AT_RISK,
                 name,
                 ("commits wait for no standby, so the consumer of the logical slot %s may see commits"
-                        + " that a failover takes back, and then miss others; it needs a synchronous standby")
-                    .formatted(name)));
+                        + " that a failover takes back, and then miss others")
+                    .formatted(name),
+                "it needs a synchronous standby"));
       }
     }
-    if (support == SlotSupport.FAILOVER && !LogicalSlot.ready(slots).isEmpty()) {
-      found.addAll(session.query(AWAITED, row -> consumersWait(row.getString(1))));
+    if (support == SlotSupport.FAILOVER && !LogicalSlot.listReady(slots).isEmpty()) {
+      found.addAll(session.query(AWAITED, row -> describeWait(row.getString(1))));
     }
     return found;
   }
 
-  private static ServerFinding wouldBeLost(String slot, String remedy) {
+  private static ServerFinding describeRisk(String slot, String remedy) {
     return Findings.warning(
         SERVER_FINDING_KIND_LOGICAL_SLOT_AT_RISK,
         slot,
         ("a failover or switchover would lose the logical slot %s, and its consumer would have to"
-                + " copy its data again; %s")
-            .formatted(slot, remedy));
+                + " copy its data again")
+            .formatted(slot),
+        remedy);
   }
 
-  private static ServerFinding consumersWait(String physicalSlot) {
+  private static ServerFinding describeWait(String physicalSlot) {
     return Findings.problem(
         SERVER_FINDING_KIND_CONSUMERS_WAIT,
         physicalSlot,
         ("consumers of logical slots get no changes, because they wait for a standby that is not"
-                + " connected (%s); start the standby, or end a pause with: primacy resume")
-            .formatted(physicalSlot));
+                + " connected (%s)")
+            .formatted(physicalSlot),
+        "start the standby, or end a pause with: primacy resume");
   }
 
-  static ServerFinding lost(String slot) {
+  static ServerFinding describeLoss(String slot) {
     return Findings.warning(
         SERVER_FINDING_KIND_LOGICAL_SLOT_LOST,
         slot,
         ("the logical slot %s was lost, because this node became primary without a usable copy; a"
-                + " new slot lacks the changes in between, so let its consumer copy its data again")
-            .formatted(slot));
+                + " new slot lacks the changes in between")
+            .formatted(slot),
+        "let its consumer copy its data again");
   }
 
   /**
    * @param ofPrimary the primary's failover slots; empty while this standby does not stream
    */
-  static List<ServerFinding> ofStandby(
+  static List<ServerFinding> checkStandby(
       SuperuserSession session,
       List<LogicalSlot> slots,
       Optional<List<String>> ofPrimary,
@@ -108,16 +113,16 @@ final class LogicalSlotFindings {
     slots.stream()
         .filter(s -> s.isUnreadOriginal())
         .filter(s -> !s.failover() || (ofPrimary.isPresent() && !wanted.contains(s.name())))
-        .forEach(s -> found.add(left(s.name())));
+        .forEach(s -> found.add(describeLeftover(s.name())));
     if (wanted.isEmpty()) {
       return found;
     }
     List<String> off = session.query(SWITCHED_OFF, row -> row.getString(1));
-    boolean works = !SlotSynchronization.workers(session).isEmpty();
+    boolean works = !SlotSynchronization.listWorkerPids(session).isEmpty();
     for (String name : wanted) {
       if (cascades) {
         found.add(
-            notCopied(
+            describeMissingCopy(
                     name,
                     "PostgreSQL copies no slots to a cascading standby, so other standbys win a tie")
                 .toBuilder()
@@ -126,15 +131,17 @@ final class LogicalSlotFindings {
       } else if (!off.isEmpty()) {
         // The operator may want that, for example on a delayed standby.
         found.add(
-            notCopied(name, off.getFirst() + " is off here; remove that setting").toBuilder()
+            describeMissingCopy(name, off.getFirst() + " is off here; remove that setting")
+                .toBuilder()
                 .setWarning(true)
                 .build());
       } else if (!works) {
         found.add(
-            notCopied(name, "PostgreSQL's slot sync worker fails, and the server's log says why"));
-      } else if (!LogicalSlot.ready(slots).contains(name)) {
+            describeMissingCopy(
+                name, "PostgreSQL's slot sync worker fails, and the server's log says why"));
+      } else if (!LogicalSlot.listReady(slots).contains(name)) {
         found.add(
-            notCopied(
+            describeMissingCopy(
                 name,
                 "PostgreSQL makes one when the consumer has confirmed newer changes, so start the"
                     + " consumer, and end long transactions on the primary"));
@@ -143,21 +150,22 @@ final class LogicalSlotFindings {
     return found;
   }
 
-  private static ServerFinding notCopied(String slot, String why) {
+  private static ServerFinding describeMissingCopy(String slot, String why) {
     return Findings.problem(
         SERVER_FINDING_KIND_LOGICAL_SLOT_NOT_COPIED,
         slot,
-        "this standby has no current copy of the logical slot %s, so a failover may lose it; %s"
-            .formatted(slot, why));
+        "this standby has no current copy of the logical slot %s, so a failover may lose it"
+            .formatted(slot),
+        why);
   }
 
-  private static ServerFinding left(String slot) {
+  private static ServerFinding describeLeftover(String slot) {
     return Findings.warning(
         SERVER_FINDING_KIND_LOGICAL_SLOT_LEFT,
         slot,
-        ("no program reads the logical slot %1$s on this standby, and it keeps WAL up to"
-                + " max_slot_wal_keep_size; if it is left from this node's time as primary, run here:"
-                + " select pg_drop_replication_slot('%1$s')")
+        "no program reads the logical slot %s on this standby, and it keeps WAL up to max_slot_wal_keep_size"
+            .formatted(slot),
+        "if it is left from this node's time as primary, run here: select pg_drop_replication_slot('%s')"
             .formatted(slot));
   }
 }

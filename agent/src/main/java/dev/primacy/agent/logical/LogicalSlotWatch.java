@@ -1,5 +1,10 @@
 package dev.primacy.agent.logical;
 
+import dev.primacy.agent.logical.LogicalSlotPlan.Change;
+import dev.primacy.agent.logical.LogicalSlotPlan.Configure;
+import dev.primacy.agent.logical.LogicalSlotPlan.DropOriginal;
+import dev.primacy.agent.logical.LogicalSlotPlan.HurryCopies;
+import dev.primacy.agent.logical.LogicalSlotPlan.Source;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.Address;
@@ -9,10 +14,11 @@ import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
-import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.gate.ChangeGate;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.session.ConnInfo;
 import dev.primacy.postgres.session.KeptSession;
 import dev.primacy.postgres.session.ServerState;
@@ -23,10 +29,10 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,13 +59,12 @@ public final class LogicalSlotWatch implements AutoCloseable {
   private static final Duration BRIEF = Duration.ofSeconds(30);
 
   private final LocalInstance instance;
-  private final BooleanSupplier isPaused;
+
   private final BackgroundTask rounds = BackgroundTask.named("logical-slots");
   private volatile Seen seen = Seen.NOTHING;
   private volatile long incarnationWithoutSlots;
-  private volatile boolean isClosed;
 
-  // Only the thread of a round uses these, under the lock of this object.
+  // Only the thread of a round uses these.
   private final KeptSession local;
   private final Map<String, Deadline> lost = new TreeMap<>();
   private final Map<String, Deadline> hidden = new TreeMap<>();
@@ -72,15 +77,15 @@ public final class LogicalSlotWatch implements AutoCloseable {
     static final Seen NOTHING = new Seen(0, List.of());
   }
 
-  public LogicalSlotWatch(LocalInstance instance, BooleanSupplier isPaused) {
+  public LogicalSlotWatch(LocalInstance instance) {
     this.instance = instance;
-    this.isPaused = isPaused;
+
     this.local = new KeptSession(instance.config(), Optional.empty());
-    continueAsBefore();
+    restoreDefaults();
   }
 
   /** Without feedback for a moment, the primary could remove rows that the copies need. */
-  private void continueAsBefore() {
+  private void restoreDefaults() {
     try {
       Path file = new HostOwnedFiles(instance.config()).ownConfFile();
       Map<String, String> before = AutoConf.parse(DurableFiles.read(file).orElse("")).settings();
@@ -97,9 +102,11 @@ public final class LogicalSlotWatch implements AutoCloseable {
         facts.server() instanceof ObservedServer.Primary
             || facts.server() instanceof ObservedServer.Standby;
     if (answers && facts.token().isPresent() && incarnation != incarnationWithoutSlots) {
-      rounds.start(INTERVAL, () -> round(incarnation));
+      rounds.start(INTERVAL, () -> runRound(incarnation));
+    } else if (incarnation == 0) {
+      instance.findings().publish(SUBJECT, List.of());
     }
-    return facts.withFailoverSlots(LogicalSlot.ready(slotsOf(incarnation)));
+    return facts.withFailoverSlots(LogicalSlot.listReady(slotsOf(incarnation)));
   }
 
   /** Returns the walsenders whose consumers can continue on the next primary. */
@@ -115,93 +122,107 @@ public final class LogicalSlotWatch implements AutoCloseable {
     return last.incarnation() == incarnation ? last.slots() : List.of();
   }
 
-  private synchronized void round(long incarnation) {
-    if (isClosed) {
-      return;
-    }
+  private void runRound(long incarnation) throws SQLException, IOException {
     try {
       SuperuserSession session = local.of(incarnation, instance.config().times().patience());
       SlotSupport support = SlotSupport.of(session);
-      if (support == SlotSupport.NONE) {
-        incarnationWithoutSlots = incarnation; // only a restart changes wal_level
-        configure(false, false);
-        publish(List.of());
-        closeSessions();
+      if (support != SlotSupport.NONE) {
+        update(incarnation, session, support);
         return;
       }
-      ServerState state = ServerState.read(session);
-      List<LogicalSlot> slots = LogicalSlot.read(session.connection());
-      boolean moves = support == SlotSupport.FAILOVER;
-      seen = moves ? new Seen(incarnation, slots) : Seen.NOTHING;
-      Optional<Upstream> upstream =
-          ConnInfo.upstream(state.settings().primaryConninfo())
-              .filter(u -> Address.parse(u.address()).isPresent() && !u.isForCatchUp());
-      boolean cascades = upstream.filter(Upstream::isStandby).isPresent();
-      if (cascades) {
-        configure(false, false); // PostgreSQL copies slots only from a primary
-      }
-      if (!moves || !state.inRecovery() || upstream.isEmpty()) {
-        // Without an upstream, PostgreSQL would log a complaint at each new connection.
-        configure(moves && !LogicalSlot.ready(slots).isEmpty(), false);
-        disconnect();
-      } else if (state.streaming()) {
-        seen = new Seen(incarnation, follow(session, upstream.get(), slots));
-      }
-      if (!state.inRecovery()) {
-        noteLosses(slots);
-        publish(LogicalSlotFindings.ofPrimary(session, support, slots));
-      } else {
-        List<String> ready = LogicalSlot.ready(seen.slots());
-        lacking = ofPrimary.stream().filter(name -> !ready.contains(name)).toList();
-        publish(
-            LogicalSlotFindings.ofStandby(
-                session,
-                slots,
-                state.streaming() ? Optional.of(ofPrimary) : Optional.empty(),
-                cascades));
+      publish(List.of());
+      if (apply(session, LogicalSlotPlan.plan(support, Source.NONE, List.of(), Optional.empty()))) {
+        incarnationWithoutSlots = incarnation; // only a restart changes wal_level
+        closeSessions();
       }
     } catch (SQLException | IOException e) {
-      // Other checks report a server that does not answer, or refuses the login.
-      LOGGER.debug("cannot look after the logical slots now", e);
       disconnect();
+      if (!SuperuserSession.isStartingOrStopping(e)) {
+        throw e;
+      }
     } finally {
       local.endRound();
     }
   }
 
-  /** Lets this standby copy its primary's slots. Returns its own slots afterwards. */
-  private List<LogicalSlot> follow(
-      SuperuserSession session, Upstream upstream, List<LogicalSlot> slots)
+  private void update(long incarnation, SuperuserSession session, SlotSupport support)
       throws SQLException, IOException {
-    SlotSynchronization current = synchronization;
-    if (current == null || !current.upstream().equals(upstream)) {
+    ServerState state = ServerState.read(session);
+    List<LogicalSlot> slots = LogicalSlot.read(session.connection());
+    boolean moves = support == SlotSupport.FAILOVER;
+    seen = moves ? new Seen(incarnation, slots) : Seen.NOTHING;
+    Optional<Upstream> upstream =
+        ConnInfo.upstream(state.settings().primaryConninfo())
+            .filter(u ->
+                state.inRecovery() && Address.parse(u.address()).isPresent() && !u.isForCatchUp());
+    Source source =
+        upstream.map(u -> u.isStandby() ? Source.STANDBY : Source.PRIMARY).orElse(Source.NONE);
+    // What does not depend on the primary must not wait for its answer.
+    apply(session, LogicalSlotPlan.plan(support, source, slots, Optional.empty()));
+    if (!moves || upstream.isEmpty()) {
       disconnect();
-      current = new SlotSynchronization(instance, upstream);
-      synchronization = current;
+    } else if (state.streaming()) {
+      SlotSynchronization current = connect(upstream.get());
+      ofPrimary = current.readSlotsOfPrimary();
+      current.noteProgress(slots, ofPrimary);
+      apply(session, LogicalSlotPlan.plan(support, source, slots, Optional.of(ofPrimary)));
+      seen = new Seen(incarnation, LogicalSlot.read(session.connection()));
     }
-    ofPrimary = current.slotsOfPrimary();
-    boolean mayChange = !isPaused.getAsBoolean() && !isClosed;
-    if (mayChange && upstream.isStandby()) {
-      boolean _ = current.dropOriginals(session, slots, ofPrimary);
-    } else if (mayChange) {
-      // Feedback delays vacuum on the primary, so it needs a reason. Only the worker can drop a
-      // copy.
-      boolean isNeeded = !ofPrimary.isEmpty() || slots.stream().anyMatch(LogicalSlot::synced);
-      configure(isNeeded, current.advance(session, slots, ofPrimary) && isNeeded);
+    if (state.inRecovery()) {
+      List<String> ready = LogicalSlot.listReady(seen.slots());
+      lacking = ofPrimary.stream().filter(name -> !ready.contains(name)).toList();
+      Optional<List<String>> wanted = Optional.of(ofPrimary).filter(_ -> state.streaming());
+      publish(LogicalSlotFindings.checkStandby(session, slots, wanted, source == Source.STANDBY));
+    } else {
+      noteLosses(slots);
+      publish(LogicalSlotFindings.checkPrimary(session, support, slots));
     }
-    return LogicalSlot.read(session.connection());
+  }
+
+  private SlotSynchronization connect(Upstream upstream) throws SQLException, IOException {
+    if (synchronization == null || !synchronization.upstream().equals(upstream)) {
+      disconnect();
+      synchronization = new SlotSynchronization(instance, upstream);
+    }
+    return synchronization;
+  }
+
+  /** Returns whether all changes were made. */
+  private boolean apply(SuperuserSession session, List<Change> changes)
+      throws SQLException, IOException {
+    for (Change change : changes) {
+      if (rounds.isShutDown() || !carryOut(session, change)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean carryOut(SuperuserSession session, Change change)
+      throws SQLException, IOException {
+    ChangeGate gate = instance.gate();
+    return switch (change) {
+      case Configure(boolean feedback, boolean sync) ->
+          gate.run(ChangeKind.SETTINGS, () -> configure(feedback, sync));
+      case HurryCopies() ->
+          gate.run(ChangeKind.SLOTS, () -> Objects.requireNonNull(synchronization).hurry(session));
+      case DropOriginal(String name) ->
+          gate.call(
+                  ChangeKind.SLOTS,
+                  () -> Objects.requireNonNull(synchronization).dropOriginal(session, name))
+              .orElse(false);
+    };
   }
 
   private void configure(boolean feedback, boolean sync) {
-    if (!isPaused.getAsBoolean()) {
-      instance.setDefault(FEEDBACK, feedback ? Optional.of("on") : Optional.empty());
-      instance.setDefault(SYNC, sync ? Optional.of("on") : Optional.empty());
-    }
+    instance.setDefault(FEEDBACK, feedback ? Optional.of("on") : Optional.empty());
+    instance.setDefault(SYNC, sync ? Optional.of("on") : Optional.empty());
   }
 
   /** Many consumers make a missing slot again without a word, so the loss must be told here. */
   private void noteLosses(List<LogicalSlot> slots) {
-    List<String> copied = LogicalSlot.ready(slots.stream().filter(LogicalSlot::synced).toList());
+    List<String> copied =
+        LogicalSlot.listReady(slots.stream().filter(LogicalSlot::synced).toList());
     lacking.stream()
         .filter(name -> !copied.contains(name))
         .forEach(name -> lost.put(name, Deadline.in(LOSS_IS_SHOWN)));
@@ -218,7 +239,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
             SUBJECT,
             Stream.concat(
                     found.stream().filter(this::isShown),
-                    lost.keySet().stream().map(LogicalSlotFindings::lost))
+                    lost.keySet().stream().map(LogicalSlotFindings::describeLoss))
                 .toList());
   }
 
@@ -234,14 +255,14 @@ public final class LogicalSlotWatch implements AutoCloseable {
     }
   }
 
-  private synchronized void closeSessions() {
+  private void closeSessions() {
     disconnect();
     local.close();
   }
 
   @Override
   public void close() {
-    isClosed = true;
-    TaskSupervisor.spawn("logical-slots", this::closeSessions); // a round may hang
+    rounds.enqueue(this::closeSessions);
+    rounds.shutDown();
   }
 }

@@ -49,52 +49,26 @@ final class SlotSynchronization implements AutoCloseable {
     return upstream;
   }
 
-  List<String> slotsOfPrimary() throws SQLException {
-    return LogicalSlot.ready(LogicalSlot.read(primary));
+  List<String> readSlotsOfPrimary() throws SQLException {
+    return LogicalSlot.listReady(LogicalSlot.read(primary));
   }
 
-  static List<Integer> workers(SuperuserSession session) throws SQLException {
+  static List<Integer> listWorkerPids(SuperuserSession session) throws SQLException {
     return session.query(WORKER, row -> row.getInt(1));
   }
 
-  /**
-   * Takes the next step towards a copy of each wanted slot.
-   *
-   * @return whether the worker may run; after an error, PostgreSQL would not start it for 10 s
-   */
-  boolean advance(SuperuserSession session, List<LogicalSlot> local, List<String> wanted)
-      throws SQLException {
+  /** Stops holding positions when all copies have begun. */
+  void noteProgress(List<LogicalSlot> local, List<String> wanted) {
     List<LogicalSlot> copies = local.stream().filter(LogicalSlot::synced).toList();
     if (holdUntil.hasPassed()
         || copies.stream().map(LogicalSlot::name).toList().containsAll(wanted)) {
       release();
     }
-    if (!dropOriginals(session, local, wanted)) {
-      return false;
-    }
-    attempts = LogicalSlot.ready(copies).equals(wanted) ? 0 : attempts + 1;
-    if (attempts > 0 && (attempts <= QUICK_ATTEMPTS || attempts % THEN_EVERY == 0)) {
-      hurry(session);
-    }
-    return true;
+    attempts = LogicalSlot.listReady(copies).equals(wanted) ? 0 : attempts;
   }
 
-  /** Returns whether this server is rid of all its own slots that have moved to the primary. */
-  boolean dropOriginals(SuperuserSession session, List<LogicalSlot> local, List<String> wanted)
-      throws SQLException {
-    for (LogicalSlot slot : local) {
-      if (slot.failover()
-          && slot.isUnreadOriginal()
-          && wanted.contains(slot.name())
-          && !dropOriginal(session, slot)) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  /** Drops a former primary's own slot, because the worker refuses to overwrite it. */
-  private boolean dropOriginal(SuperuserSession session, LogicalSlot slot) throws SQLException {
+  /** Returns false if this server no longer streams from its upstream, and so keeps the slot. */
+  boolean dropOriginal(SuperuserSession session, String slot) throws SQLException {
     if (!upstream.isStandby()) {
       holdPosition(slot);
     }
@@ -105,11 +79,10 @@ final class SlotSynchronization implements AutoCloseable {
         select pg_drop_replication_slot(%s) from pg_stat_wal_receiver
         where status = 'streaming' and sender_host = %s and sender_port = %d
         """
-            .formatted(SqlText.literal(slot.name()), SqlText.literal(sender.host()), sender.port());
+            .formatted(SqlText.literal(slot), SqlText.literal(sender.host()), sender.port());
     boolean dropped = !session.query(drop, _ -> true).isEmpty();
     if (dropped) {
-      LOGGER.info(
-          "the logical slot {} has moved to the new primary, so it is dropped here", slot.name());
+      LOGGER.info("the logical slot {} has moved to the new primary, so it is dropped here", slot);
     }
     return dropped;
   }
@@ -118,7 +91,7 @@ final class SlotSynchronization implements AutoCloseable {
    * Keeps the slot's WAL and catalog rows in a temporary slot, so that the copy can begin there.
    * Otherwise it is usable only when the consumer has read everything up to now.
    */
-  private void holdPosition(LogicalSlot slot) {
+  private void holdPosition(String slot) {
     try {
       if (holder == null) {
         holder = SuperuserSession.open(instance.config(), instance.config().times().patience());
@@ -126,9 +99,9 @@ final class SlotSynchronization implements AutoCloseable {
       holdUntil = Deadline.in(HOLD);
       holder.execute(
           "select pg_copy_logical_replication_slot(%1$s, 'held_by_primacy_' || md5(%1$s), true)"
-              .formatted(SqlText.literal(slot.name())));
+              .formatted(SqlText.literal(slot)));
     } catch (SQLException e) {
-      LOGGER.debug("the copy of {} begins at a later position", slot.name(), e);
+      LOGGER.debug("the copy of {} begins at a later position", slot, e);
     }
   }
 
@@ -136,8 +109,11 @@ final class SlotSynchronization implements AutoCloseable {
    * A copy becomes usable when its consumer has passed two records of the running transactions. A
    * primary writes one every 15 s, and none while it is idle. The worker sleeps for up to 30 s.
    */
-  private void hurry(SuperuserSession session) throws SQLException {
-    workers(session).forEach(pid -> Libc.kill(pid, Libc.SIGHUP));
+  void hurry(SuperuserSession session) throws SQLException {
+    if (++attempts > QUICK_ATTEMPTS && attempts % THEN_EVERY != 0) {
+      return;
+    }
+    listWorkerPids(session).forEach(pid -> Libc.kill(pid, Libc.SIGHUP));
     try (Statement statement = primary.createStatement()) {
       statement.execute("select pg_log_standby_snapshot()");
     } catch (SQLException e) {

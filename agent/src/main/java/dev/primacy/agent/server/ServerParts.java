@@ -22,7 +22,6 @@ import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.monitor.LocalFactsCollector;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.session.Checkpoints;
 import java.io.IOException;
 import java.time.Duration;
@@ -71,7 +70,7 @@ final class ServerParts implements AutoCloseable {
     catalog = new CatalogReconciler(instance, marker);
     tls = new TlsWatch(instance);
     archiver = new ArchiverWatch(instance);
-    logicalSlots = new LogicalSlotWatch(instance, () -> !instance.gate().allows(ChangeKind.SLOTS));
+    logicalSlots = new LogicalSlotWatch(instance);
     ipAddress = new UpstreamIpAddress(instance, names);
     cloneSlots = new CloneSlots(instance.config());
     rebuilder =

@@ -20,7 +20,6 @@ import dev.primacy.os.Deadline;
 import dev.primacy.postgres.ApplyDelay;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.gate.ChangeGate;
-import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ServerState;
 import java.io.IOException;
@@ -57,7 +56,7 @@ final class ServerUpkeep {
     // Nothing is repaired in the middle of an effect, or in data that are not this node's.
     if (!instance.lock().isEffectWaiting() && facts.token().isPresent()) {
       facts = superviseShutdown(repair(facts, goal));
-      parts.backlog.keepIfDue(facts, !gate.allows(ChangeKind.ARCHIVE));
+      parts.backlog.keepIfDue(facts);
       parts.timelines.checkIfDue(facts);
     }
     if (facts.server() instanceof ObservedServer.Standby || facts.incarnation() == 0) {
@@ -150,7 +149,7 @@ final class ServerUpkeep {
 
   private void keepSlots(LocalFacts facts) throws IOException, SQLException {
     if (parts.closedEnd().isEmpty()) {
-      parts.slots.keepIfDue(facts, !gate.allows(ChangeKind.SLOTS));
+      parts.slots.keepIfDue(facts);
     }
   }
 

@@ -54,21 +54,30 @@ final class ForeignSlotsFile {
     }
   }
 
-  /** Notes which of the kept slots are gone. */
-  void noteDropped(LocalSlots local) throws IOException {
-    for (String slot : named(KEPT)) {
+  List<String> listKept() {
+    return list(KEPT);
+  }
+
+  /** Notes the slots that a primary has, and which of the kept slots are gone. */
+  void update(SlotFacts local) throws IOException {
+    for (Slot slot : local.slots()) {
+      if (!local.server().inRecovery() && slot.isForeign()) {
+        keep(slot.name());
+      }
+    }
+    for (String slot : list(KEPT)) {
       if (local.find(slot).isEmpty()) {
         lines.remove(KEPT + slot);
         lines.add(DROPPED + slot);
-        if (named(DROPPED).size() > MOST_DROPPED) {
-          lines.remove(DROPPED + named(DROPPED).getFirst());
+        if (list(DROPPED).size() > MOST_DROPPED) {
+          lines.remove(DROPPED + list(DROPPED).getFirst());
         }
         save();
       }
     }
   }
 
-  private List<String> named(String state) {
+  private List<String> list(String state) {
     return lines.stream()
         .filter(line -> line.startsWith(state))
         .map(line -> line.substring(state.length()))

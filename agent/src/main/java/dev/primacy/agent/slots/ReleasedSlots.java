@@ -10,6 +10,7 @@ import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ConnInfo;
+import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -40,10 +41,12 @@ public record ReleasedSlots(LocalInstance instance) {
         name ->
             (SlotNames.isOfNode(name) || foreign.keeps(name)) ? !isPrimary : SlotNames.isOwn(name);
     if (instance.postmaster().isPresent()) {
-      LocalSlots local = new LocalSlots(instance.config(), instance.session());
-      for (Slot slot : local.all()) {
+      SuperuserSession session = instance.session();
+      SlotEditor local =
+          SlotEditor.ofLocalServer(instance, session, instance.config().admin().database());
+      for (Slot slot : session.query(Slot.ALL, Slot::read)) {
         if (slot.physical() && isUnattended.test(slot.name())) {
-          local.drop(slot, "no agent advances it after the release");
+          local.drop(slot.name(), "no agent advances it after the release");
         }
       }
     } else {
@@ -120,12 +123,8 @@ public record ReleasedSlots(LocalInstance instance) {
       return Optional.empty();
     }
     String name = SlotNames.ofApplication(upstream.orElseThrow().applicationName());
-    try (UpstreamSlots primary = new UpstreamSlots(instance, address.get())) {
-      return primary
-          .read()
-          .flatMap(all -> all.find(name))
-          .filter(slot -> !slot.active() && !slot.lost())
-          .map(Slot::name);
+    try (UpstreamSlots primary = new UpstreamSlots(instance, address.get(), false)) {
+      return primary.read().filter(all -> all.hasUsable(name)).map(_ -> name);
     } catch (SQLException e) {
       LOGGER.warn(
           "this standby streams without its slot; drop {} on the primary, or it keeps WAL", name);

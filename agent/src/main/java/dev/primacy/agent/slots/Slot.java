@@ -55,7 +55,7 @@ record Slot(
         Optional.ofNullable(row.getObject(10, Long.class)));
   }
 
-  SlotWal wal() {
+  SlotWal toSlotWal() {
     SlotWal.Builder wal = SlotWal.newBuilder().setName(name).setKeptBytes(keptBytes).setLost(lost);
     safeBytes
         .filter(_ -> position.isPresent())
@@ -74,7 +74,7 @@ record Slot(
   }
 
   /** Returns this slot under a second limit for its WAL. */
-  Slot limitedTo(long bytes) {
+  Slot withLimit(long bytes) {
     long safe = Math.min(bytes - keptBytes, safeBytes.orElse(Long.MAX_VALUE));
     return new Slot(
         name,

@@ -1,8 +1,6 @@
 package dev.primacy.agent.slots;
 
-import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_SLOTS_NOT_KEPT;
-
-import dev.primacy.agent.copy.CloneSlots;
+import dev.primacy.agent.slots.UpstreamSlots.Originals;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.SlotWal;
 import dev.primacy.core.id.Address;
@@ -14,17 +12,19 @@ import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.TaskSupervisor;
-import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.SlotLimit;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.session.KeptSession;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
@@ -40,13 +40,16 @@ public final class SlotKeeper implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(SlotKeeper.class);
   private static final String SUBJECT = "replication slots";
-  private static final Duration PAUSE = Duration.ofSeconds(1);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration BETWEEN_MEASUREMENTS = Duration.ofSeconds(10);
   // Writes wait for the login of the WAL receiver. Other work would compete with it.
   private static final Duration AFTER_CHANGE = Duration.ofMillis(400);
   private static final Duration FOR_RECEIVER = Duration.ofMillis(50);
   // How long an absent standby holds back vacuum. Its logical slots then survive a restart.
   private static final Duration ROWS_HELD = Duration.ofMinutes(1);
+  private static final Duration AFTER_GIVING_UP = Duration.ofMinutes(1);
+  // To drop a slot, to create it again, and to see the result.
+  private static final int MOST_PASSES = 3;
   private static final int QUIET_FAILURES = 15;
   // Each promotion leaves a second file for one segment. Its space holds no further WAL.
   private static final String WAL_BYTES =
@@ -54,10 +57,7 @@ public final class SlotKeeper implements AutoCloseable {
 
   /** The rounds begin anew when any of this changes. */
   private record Situation(
-      long incarnation,
-      boolean primary,
-      Optional<ObservedServer.Upstream> upstream,
-      boolean paused) {}
+      long incarnation, boolean primary, Optional<ObservedServer.Upstream> upstream) {}
 
   private enum OwnSlot {
     UNKNOWN,
@@ -78,7 +78,6 @@ public final class SlotKeeper implements AutoCloseable {
   private volatile @Nullable Rounds current;
   private volatile List<SlotWal> kept = List.of();
   private volatile List<String> usableCopies = List.of();
-  private volatile boolean ended;
 
   /**
    * Begins nothing before the first observation.
@@ -126,33 +125,33 @@ public final class SlotKeeper implements AutoCloseable {
   }
 
   /** Begins a round if one is due. Is called with each observation, while no effect runs. */
-  public void keepIfDue(LocalFacts facts, boolean paused) throws IOException, SQLException {
+  public void keepIfDue(LocalFacts facts) throws IOException, SQLException {
     switch (facts.server()) {
       case ObservedServer.Primary _ ->
-          roundsIn(new Situation(facts.incarnation(), true, Optional.empty(), paused)).asPrimary();
+          switchTo(new Situation(facts.incarnation(), true, Optional.empty())).startAsPrimary();
       case ObservedServer.Standby standby ->
-          roundsIn(new Situation(facts.incarnation(), false, standby.followed(), paused))
-              .asStandby(standby);
+          switchTo(new Situation(facts.incarnation(), false, standby.followed()))
+              .startAsStandby(standby);
       case ObservedServer.Unresponsive _ -> {}
       case ObservedServer.Down _, ObservedServer.Absent _, ObservedServer.Unusable _ -> {
-        endRounds();
+        stopRounds();
         usableCopies = List.of();
         instance.findings().publish(SUBJECT, List.of());
       }
     }
   }
 
-  private Rounds roundsIn(Situation now) {
+  private Rounds switchTo(Situation now) {
     Rounds rounds = current;
     if (rounds == null || !rounds.situation.equals(now)) {
-      endRounds();
+      stopRounds();
       rounds = new Rounds(now);
       current = rounds;
     }
     return rounds;
   }
 
-  private void endRounds() {
+  private void stopRounds() {
     Rounds ended = current;
     current = null;
     if (ended != null) {
@@ -164,20 +163,14 @@ public final class SlotKeeper implements AutoCloseable {
 
   @Override
   public void close() {
-    endRounds();
+    stopRounds();
     TaskSupervisor.spawn(
         "close-sessions",
         () -> {
           synchronized (session) {
             session.close();
-            ended = true;
           }
         });
-  }
-
-  /** Whether it is closed, and its last round is over. */
-  public boolean hasEnded() {
-    return ended;
   }
 
   /** The rounds in one situation. They never wait for one that hangs on an earlier primary. */
@@ -188,7 +181,8 @@ public final class SlotKeeper implements AutoCloseable {
     // The standby that this node streams from.
     private final Optional<UpstreamSlots> cascade;
     private final String ownName;
-    private final PrimarySlots primarySlots = new PrimarySlots(instance.config(), ROWS_HELD);
+    private final Map<String, Deadline> postponed = new HashMap<>();
+    private final Map<String, Deadline> rowsHeldUntil = new HashMap<>();
     private final BackgroundTask task = BackgroundTask.named("slots");
     private final Deadline receiverStarted = Deadline.in(FOR_RECEIVER);
     private final Deadline settled = Deadline.in(AFTER_CHANGE);
@@ -203,7 +197,7 @@ public final class SlotKeeper implements AutoCloseable {
           situation
               .upstream()
               .flatMap(u -> Address.parse(u.primaryAddress()))
-              .map(address -> new UpstreamSlots(instance, address));
+              .map(address -> new UpstreamSlots(instance, address, false));
       this.cascade =
           situation
               .upstream()
@@ -214,15 +208,15 @@ public final class SlotKeeper implements AutoCloseable {
           situation.upstream().map(u -> SlotNames.ofApplication(u.applicationName())).orElse("");
     }
 
-    void asPrimary() throws IOException, SQLException {
+    void startAsPrimary() throws IOException, SQLException {
       boolean due = task.isDue();
-      task.start(PAUSE, () -> round(false, Lsn.ZERO));
-      if (due && settled.hasPassed() && !situation.paused()) {
+      task.start(INTERVAL, () -> runRound(false, Lsn.ZERO));
+      if (due && settled.hasPassed()) {
         streaming.clear();
       }
     }
 
-    void asStandby(ObservedServer.Standby standby) throws IOException, SQLException {
+    void startAsStandby(ObservedServer.Standby standby) throws IOException, SQLException {
       boolean waits = standby.lacksWal() && receiverStarted.hasPassed();
       if (waits && !waited) {
         task.postpone(Duration.ZERO);
@@ -230,7 +224,7 @@ public final class SlotKeeper implements AutoCloseable {
       waited = waits;
       OwnSlot seen = own.getAndSet(OwnSlot.UNKNOWN);
       if (waits || settled.hasPassed()) {
-        task.start(PAUSE, () -> round(waits, standby.end().lsn()));
+        task.start(INTERVAL, () -> runRound(waits, standby.end().lsn()));
       }
       if (seen == OwnSlot.USABLE) {
         streaming.use(ownName, standby);
@@ -240,21 +234,11 @@ public final class SlotKeeper implements AutoCloseable {
     }
 
     /** Reads the slots of the server that this standby streams from, and looks at its own. */
-    private Optional<UpstreamSlots.Originals> readUpstream(UpstreamSlots upstream, boolean waits)
+    private Optional<Originals> readUpstream(UpstreamSlots upstream, boolean waits)
         throws SQLException, IOException {
       try {
-        Optional<UpstreamSlots.Originals> slots = upstream.read();
-        slots.ifPresent(all ->
-            noteOwn(
-                all.find(ownName).filter(slot -> !slot.active() && !slot.lost()).isPresent(),
-                waits));
-        if (slots.isPresent() && !situation.paused() && !over) {
-          if (cascade.isPresent()) {
-            replaced.dropOnStandby(upstream, slots.get(), ownName);
-          } else {
-            replaced.dropOnUpstream(upstream, slots.get());
-          }
-        }
+        Optional<Originals> slots = upstream.read();
+        slots.ifPresent(all -> noteOwn(all.hasUsable(ownName), waits));
         return slots;
       } catch (SQLException | IOException e) {
         // A server that is gone refuses the receiver too. Any other refusal hides the slot's state.
@@ -266,69 +250,58 @@ public final class SlotKeeper implements AutoCloseable {
       }
     }
 
-    /** Returns the primary's slots. */
-    private Optional<UpstreamSlots.Originals> read(UpstreamSlots ofPrimary, boolean waits, Lsn end)
+    /** Makes this standby's changes on other servers, and returns the primary's slots. */
+    private Optional<Originals> updateUpstreams(UpstreamSlots ofPrimary, boolean waits, Lsn end)
         throws SQLException, IOException {
-      if (cascade.isEmpty()) {
-        return readUpstream(ofPrimary, waits);
+      cascade.ifPresent(upstream -> updateCascade(upstream, waits));
+      Optional<Originals> slots =
+          cascade.isEmpty() ? readUpstream(ofPrimary, waits) : ofPrimary.read();
+      if (slots.isPresent()) {
+        ofPrimary.apply(
+            cascade.isEmpty()
+                ? SlotPlan.planOnPrimary(slots.get(), replaced.read())
+                : SlotPlan.planCascadeOnPrimary(slots.get(), replaced.read(), ownName, end),
+            () -> over);
       }
-      try {
-        var _ = readUpstream(cascade.get(), waits);
-      } catch (SQLException | IOException e) {
-        LOGGER.debug("the upstream does not show its slots; the next round tries again", e);
-      }
-      Optional<UpstreamSlots.Originals> originals = ofPrimary.read();
-      if (originals.isPresent() && !over) {
-        ofPrimary.move(originals.get(), ownName, end);
-        if (!situation.paused()) {
-          replaced.dropForCascade(ofPrimary, originals.get(), ownName);
-        }
-      }
-      return originals;
+      return slots;
     }
 
-    private void round(boolean waits, Lsn end) {
-      Optional<UpstreamSlots.Originals> originals = Optional.empty();
-      Optional<String> failure = Optional.empty();
+    private void updateCascade(UpstreamSlots upstream, boolean waits) {
       try {
-        originals = primary.isPresent() ? read(primary.get(), waits, end) : Optional.empty();
+        Optional<Originals> slots = readUpstream(upstream, waits);
+        if (slots.isPresent()) {
+          upstream.apply(
+              SlotPlan.planCascadeOnUpstream(slots.get(), replaced.readUsed(), ownName),
+              () -> over);
+        }
       } catch (SQLException | IOException e) {
-        failure = Optional.of("the primary does not show its slots: " + FailureText.of(e));
-      }
-      synchronized (session) {
-        if (over) {
-          return;
-        }
-        List<ServerFinding> found = new ArrayList<>();
-        try {
-          work(originals, found);
-        } catch (SQLException | IOException e) {
-          LOGGER.debug("cannot update the replication slots; the next round tries again", e);
-          failure = Optional.of(FailureText.of(e));
-        } finally {
-          session.endRound();
-        }
-        publish(found, failure, waits);
+        LOGGER.debug("the upstream does not show its slots; the copies need only the primary's", e);
       }
     }
 
-    private void publish(List<ServerFinding> found, Optional<String> failure, boolean waits) {
-      failures = failure.isPresent() ? failures + 1 : 0;
-      if (failures > QUIET_FAILURES && !waits) {
-        found.add(
-            Findings.problem(
-                SERVER_FINDING_KIND_SLOTS_NOT_KEPT,
-                "",
-                "the agent cannot update the replication slots (%s); they keep more and more WAL, and a failover may lose new ones; see PostgreSQL's log"
-                    .formatted(failure.orElse(""))));
-      }
-      if (!over && (failures == 0 || failures > QUIET_FAILURES)) {
-        instance.findings().publish(SUBJECT, found);
+    private void runRound(boolean waits, Lsn end) throws SQLException, IOException {
+      Optional<Originals> originals = Optional.empty();
+      try {
+        originals = primary.isPresent() ? updateUpstreams(primary.get(), waits, end) : originals;
+        failures = 0;
+      } catch (SQLException | IOException e) {
+        failures++;
+        if (!waits) { // a standby that gets no WAL is reported as that
+          throw new IOException("the primary does not show its slots: " + FailureText.of(e));
+        }
+      } finally {
+        synchronized (session) {
+          try {
+            updateLocalServer(originals);
+          } finally {
+            session.endRound();
+          }
+        }
       }
     }
 
     private void noteOwn(boolean usable, boolean waits) {
-      if (!situation.paused() && (usable || waits)) {
+      if (usable || waits) {
         own.set(usable ? OwnSlot.USABLE : OwnSlot.UNUSABLE);
         if (!usable && !over && expectedSlot().isPresent()) {
           wake.run();
@@ -336,72 +309,78 @@ public final class SlotKeeper implements AutoCloseable {
       }
     }
 
-    private void work(Optional<UpstreamSlots.Originals> originals, List<ServerFinding> found)
-        throws SQLException, IOException {
+    private void updateLocalServer(Optional<Originals> originals) throws SQLException, IOException {
+      if (over) {
+        return;
+      }
       SuperuserSession open =
           session.of(situation.incarnation(), instance.config().times().patience());
       boolean measured = measureDiskIfDue(open);
-      LocalSlots local = new LocalSlots(instance.config(), open, freeBytes + walBytes);
-      if (over || local.server().inRecovery() == situation.primary()) {
-        return;
-      }
-      ForeignSlotsFile foreign = new ForeignSlotsFile(instance.config().dataDir());
-      try {
-        // This is also done during a pause, and before anything that needs space.
-        List<String> givenUp = local.protectDisk(foreign);
-        if (!givenUp.isEmpty()) {
-          givenUp.forEach(primarySlots::postpone);
-          open.execute("checkpoint"); // only that removes the WAL
+      for (int pass = 0; pass < MOST_PASSES; pass++) {
+        ForeignSlotsFile foreign = new ForeignSlotsFile(instance.config().dataDir());
+        SlotFacts facts =
+            SlotFacts.read(instance.config(), open, foreign.listKept(), freeBytes + walBytes);
+        if (over || facts.server().inRecovery() == situation.primary()) {
+          return;
         }
-        if (measured) {
-          new SlotLimit(instance.config()).adjust(freeBytes, walBytes);
+        SlotPlan plan = new SlotPlan(facts, originals, updateGoal(facts));
+        SlotEditor editor = SlotEditor.ofLocalServer(instance, open, facts.server().database());
+        boolean changed = false;
+        try {
+          changed = protectDisk(facts, editor, open); // before anything that needs space
+          if (!changed) {
+            instance.gate().run(ChangeKind.NOTES, () -> saveNotes(foreign, facts, measured));
+            changed =
+                !editor.apply(plan.changes(), () -> over).stream()
+                    .allMatch(SlotChange.Advance.class::isInstance);
+          }
+        } finally {
+          if (!changed || pass == MOST_PASSES - 1) {
+            publish(facts, new SlotFindings(facts, plan.withoutRoom(), originals).findAll());
+          }
         }
-        change(local, foreign, open, originals);
-        foreign.noteDropped(local);
-      } finally {
-        kept =
-            local.withLimits(foreign).stream()
-                .filter(slot -> !slot.temporary())
-                .map(Slot::wal)
-                .toList();
-        List<String> withoutWal = local.withoutWal();
-        usableCopies =
-            local.all().stream()
-                .filter(slot -> local.server().inRecovery() && slot.isForeign() && !slot.lost())
-                .map(Slot::name)
-                .filter(name -> foreign.keeps(name) && !withoutWal.contains(name))
-                .toList();
-        found.addAll(new SlotFindings(local, foreign, withoutWal, originals).all());
+        if (!changed) {
+          return;
+        }
       }
     }
 
-    private void change(
-        LocalSlots local,
-        ForeignSlotsFile foreign,
-        SuperuserSession open,
-        Optional<UpstreamSlots.Originals> originals)
+    private SlotGoal updateGoal(SlotFacts facts) throws IOException {
+      postponed.values().removeIf(Deadline::hasPassed);
+      Set<String> unread = new HashSet<>();
+      facts.slots().stream()
+          .filter(slot -> !slot.active() && slot.holdsRows())
+          .forEach(slot -> unread.add(slot.name()));
+      rowsHeldUntil.keySet().retainAll(unread);
+      unread.removeIf(
+          name -> !rowsHeldUntil.computeIfAbsent(name, _ -> Deadline.in(ROWS_HELD)).hasPassed());
+      String name = situation.primary() ? self.map(SlotNames::of).orElse("") : ownName;
+      return new SlotGoal(name, others, replaced.read(), postponed.keySet(), unread);
+    }
+
+    private boolean protectDisk(SlotFacts facts, SlotEditor editor, SuperuserSession open)
         throws SQLException, IOException {
-      for (Slot slot : local.all()) {
-        if (situation.primary() && slot.isForeign()) {
-          foreign.keep(slot.name());
-        } else if (slot.lost()
-            && slot.name().startsWith(CloneSlots.PREFIX)
-            && !situation.paused()) {
-          local.drop(slot, "its clone has needed too much WAL, or has ended with its host");
-        }
+      List<SlotChange.GiveUp> made = editor.apply(SlotPlan.planDiskProtection(facts), () -> over);
+      made.forEach(slot -> postponed.put(slot.name(), Deadline.in(AFTER_GIVING_UP)));
+      // Only a checkpoint removes the WAL.
+      return !made.isEmpty()
+          && instance.gate().run(ChangeKind.WAL_RETENTION, () -> open.execute("checkpoint"));
+    }
+
+    private void saveNotes(ForeignSlotsFile foreign, SlotFacts facts, boolean measured)
+        throws IOException {
+      if (measured) {
+        new SlotLimit(instance.config()).adjust(freeBytes, walBytes);
       }
-      if (originals.isPresent()) {
-        SlotCopies copies = new SlotCopies(local, foreign, originals.get());
-        if (situation.paused()) {
-          copies.onlyAdvance();
-        } else {
-          copies.update(ownName, others);
-          replaced.dropAsStandby(local, originals.get());
-        }
-      } else if (situation.primary() && !situation.paused()) {
-        primarySlots.update(local, others);
-        primarySlots.followStandbys(local, open);
-        replaced.dropAsPrimary(local, self.map(SlotNames::of).orElse(""));
+      foreign.update(facts);
+    }
+
+    private void publish(SlotFacts facts, List<ServerFinding> found) {
+      kept = facts.listWithLimits().stream().map(Slot::toSlotWal).toList();
+      usableCopies = facts.listUsableCopies();
+      // Findings about copies outlast a brief silence of the primary.
+      if (!over && (failures == 0 || failures > QUIET_FAILURES)) {
+        instance.findings().publish(SUBJECT, found);
       }
     }
   }

@@ -5,6 +5,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -25,14 +26,14 @@ record StreamingSlot(LocalInstance instance) {
 
   /** Lets a standby use its slot, which was just seen usable. */
   void use(String slot, ObservedServer.Standby standby) throws IOException, SQLException {
-    if (standby.backlog() < SMALL_BACKLOG && !written().equals(slot) && set(slot)) {
+    if (standby.backlog() < SMALL_BACKLOG && !readName().equals(slot) && set(slot)) {
       LOGGER.info("this standby streams through its replication slot {} from now on", slot);
     }
   }
 
   /** Lets a standby go without its slot, which was seen unusable while it did not stream. */
   void avoid() throws IOException, SQLException {
-    String slot = written();
+    String slot = readName();
     if (!slot.isEmpty() && !instance.state().streaming() && set("")) {
       LOGGER.info(
           "this standby goes without its replication slot {} until its upstream has it ready",
@@ -42,16 +43,20 @@ record StreamingSlot(LocalInstance instance) {
 
   /** Removes the name from a primary, so that no standby made from its backup inherits it. */
   void clear() throws IOException, SQLException {
-    if (!written().isEmpty()) {
+    if (!readName().isEmpty()) {
       boolean _ = set("");
     }
   }
 
-  private String written() throws IOException {
+  private String readName() throws IOException {
     return instance.directory().autoConf().value(OwnedSettings.PRIMARY_SLOT).orElse("");
   }
 
   private boolean set(String slot) throws IOException, SQLException {
+    return instance.gate().call(ChangeKind.SETTINGS, () -> write(slot)).orElse(false);
+  }
+
+  private boolean write(String slot) throws IOException, SQLException {
     // The server syncs a file for this, which may take longer than an observation allows.
     instance.setQueryTimeout(instance.config().times().effect());
     try {

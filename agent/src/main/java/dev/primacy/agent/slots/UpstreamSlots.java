@@ -5,8 +5,6 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.session.Queries;
-import dev.primacy.postgres.session.SlotFeedback;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -17,9 +15,8 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reads the slots of one primary for a standby, over a connection that it keeps. A cascading
@@ -27,7 +24,6 @@ import org.slf4j.LoggerFactory;
  */
 final class UpstreamSlots implements AutoCloseable {
 
-  private static final Logger LOGGER = LoggerFactory.getLogger(UpstreamSlots.class);
   private static final int ANSWER_MILLIS = 3000;
   private static final String SERVER =
       "select redo_lsn, pg_read_binary_file('%s', 0, 1000000, true), current_setting('archive_mode') <> 'off' from pg_control_checkpoint() where pg_is_in_recovery() = ?"
@@ -49,6 +45,11 @@ final class UpstreamSlots implements AutoCloseable {
           .findAny();
     }
 
+    /** Whether a standby could begin to stream through the slot. */
+    boolean hasUsable(String name) {
+      return find(name).filter(slot -> !slot.active() && !slot.lost()).isPresent();
+    }
+
     boolean hasDropped(String name) {
       return find(name).isEmpty()
           && (ForeignSlotsFile.mentions(notes, name)
@@ -62,10 +63,6 @@ final class UpstreamSlots implements AutoCloseable {
   private @Nullable Connection connection;
   private List<Slot> last = List.of();
   private boolean closed;
-
-  UpstreamSlots(LocalInstance instance, Address address) {
-    this(instance, address, false);
-  }
 
   UpstreamSlots(LocalInstance instance, Address address, boolean isStandby) {
     this.isStandby = isStandby;
@@ -122,50 +119,25 @@ final class UpstreamSlots implements AutoCloseable {
     }
   }
 
-  /**
-   * Moves the slot of a cascading standby to the end of its WAL. The primary then keeps what the
-   * node would need without its upstream, and no more. All other nodes copy that position.
-   */
-  synchronized void move(Originals originals, String name, Lsn end)
+  /** Does nothing while the server has no connection to spare. */
+  synchronized void apply(List<SlotChange> changes, BooleanSupplier isOutdated)
       throws SQLException, IOException {
-    Optional<Slot> slot = originals.find(name).filter(s -> !s.active() && !s.lost());
-    Optional<Lsn> position = slot.flatMap(Slot::position);
-    if (slot.isEmpty() || connection == null || position.equals(Optional.of(end))) {
-      return;
-    }
-    if (position.filter(end::isAfter).isPresent()) {
-      var _ =
-          Queries.all(
-              connection,
-              "select pg_replication_slot_advance(slot_name, ?::pg_lsn) from pg_replication_slots where slot_name = ? and not active",
-              _ -> true,
-              end.toString(),
-              name);
-      return;
-    }
-    // Unlike SQL, feedback could put the slot beyond the primary's WAL.
-    try (Connection walsender =
-        new CopySource(instance.config(), address).connectForReplication()) {
-      SlotFeedback.send(
-          walsender, name, end.isAfter(originals.checkpoint()) ? originals.checkpoint() : end);
+    if (connection != null) {
+      createEditor(connection).apply(changes, isOutdated);
     }
   }
 
-  /** Drops a slot, unless a program reads it. */
+  /** See {@link SlotEditor#drop}. */
   synchronized void drop(String slot, String reason) throws SQLException {
-    if (connection != null
-        && !Queries.all(
-                connection,
-                "select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name = ? and not active",
-                _ -> true,
-                slot)
-            .isEmpty()) {
-      LOGGER.info(
-          "dropped the replication slot {} on {}, because {}",
-          slot,
-          isStandby ? "the upstream" : "the primary",
-          reason);
+    if (connection != null) {
+      createEditor(connection).drop(slot, reason);
     }
+  }
+
+  private SlotEditor createEditor(Connection open) {
+    CopySource source = new CopySource(instance.config(), address);
+    return new SlotEditor(
+        instance, isStandby ? "the upstream" : "the primary", open, source::connectForReplication);
   }
 
   private void disconnect() {

@@ -55,6 +55,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -70,7 +71,7 @@ class BacklogKeeperIT {
   private Path archive;
   private Path down;
   private Path hung;
-  private String mode = "on";
+
   private boolean canAsk;
   private int timeline = 1;
   private int rows;
@@ -84,7 +85,7 @@ class BacklogKeeperIT {
   }
 
   @AfterEach
-  void end() throws IOException {
+  void withdrawFindings() throws IOException {
     cluster.close();
   }
 
@@ -123,11 +124,7 @@ class BacklogKeeperIT {
     assertComplete(c);
     assertThat(archive.resolve("00000002.history")).content().contains("no recovery target");
     assertThat(restore(backup)).isEqualTo(rows);
-    await(() ->
-        c.sql(
-                "select pg_current_wal_lsn() - min(restart_lsn) < %d from pg_replication_slots where slot_name = '%s'"
-                    .formatted(SEGMENT, SlotNames.ARCHIVE))
-            .equals("t"));
+    awaitSlotAtEnd(c);
   }
 
   @Test
@@ -182,6 +179,27 @@ class BacklogKeeperIT {
   }
 
   @Test
+  void aPausedAgentDeletesNothingWhenArchivingIsSwitchedOff() throws Exception {
+    TestServer a = first();
+    a.local.noteGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
+    var _ = a.facts();
+    // With this value, the slot still advances, which shows that a round has run.
+    a.execute("alter system set archive_mode = always");
+    Files.createFile(down);
+    a.restartByHand();
+    Path kept = Files.createDirectories(wal(a).resolve(KeptSegments.DIRECTORY));
+    Path segment = Files.createFile(kept.resolve(WalFileNames.segment(1, 1, SEGMENT)));
+    write(a, 2);
+
+    awaitSlotAtEnd(a);
+    assertThat(segment).exists();
+    assertThat(a.config.dataDir().resolve(Backlog.FILE)).exists();
+
+    a.manage();
+    await(() -> Files.notExists(segment));
+  }
+
+  @Test
   void aCancelledSwitchoverLetsTheArchiverGoOn() throws Exception {
     TestServer a = first();
     Position end = new Position(Timeline.FIRST, a.primary().flushed());
@@ -207,6 +225,7 @@ class BacklogKeeperIT {
   }
 
   @Test
+  @Tag("basic")
   void aSegmentWithoutItsPaddingIsArchivedWithThePrimarysBytes() throws Exception {
     TestServer a = first();
     TestServer b = standby("b", a);
@@ -219,12 +238,14 @@ class BacklogKeeperIT {
     byte[] reused = original.clone();
     Arrays.fill(reused, SEGMENT / 2, SEGMENT - 10_000, (byte) 7);
     Files.write(wal(b).resolve(name), reused, StandardOpenOption.WRITE);
-    new ArchiveStatus(wal(b)).unmark(name);
+    new ArchiveStatus(wal(b)).set(name, BacklogChange.Status.NONE);
 
     promote(b);
 
     await(() -> waiting(b).contains(name));
-    assertThat(Arrays.mismatch(Files.readAllBytes(wal(b).resolve(name)), original)).isEqualTo(-1);
+    Files.delete(down);
+    assertComplete(b);
+    assertThat(Arrays.mismatch(Files.readAllBytes(archive.resolve(name)), original)).isEqualTo(-1);
   }
 
   @Test
@@ -253,39 +274,9 @@ class BacklogKeeperIT {
     await(() -> finding(b, SERVER_FINDING_KIND_ARCHIVE_HOLE).isEmpty());
   }
 
-  @Test
-  void archivingThatARollingRestartSwitchesOnBeginsWithoutAHole() throws Exception {
-    mode = "off";
-    TestServer a = first();
-    TestServer b = standby("b", a);
-    write(a, 2);
-    mode = "on";
-    b.does(new Stop());
-    b.restartAgent(settings(b));
-    b.does(new StartDetached());
-    TestCluster.attach(b, a, cluster.number());
-    write(a, 2);
-    a.local.noteGoal(new Goal.StopPrimary());
-    catchUp(b, a);
-    a.does(new LocalEffect.StopCleanly());
-    await(() -> a.facts().server() instanceof ObservedServer.Down ended && !ended.attached());
-    b.does(new Detach());
-    promote(b);
-    a.restartAgent(settings(a));
-    follow(a, b);
-    write(b, 1);
-    await(() -> waiting(b).isEmpty());
-
-    assertComplete(b);
-    assertThat(DurableFiles.names(archive)).allMatch(name -> name.startsWith("00000002"));
-    for (TestServer node : List.of(a, b)) {
-      assertThat(node.config.dataDir().resolve(Backlog.FILE)).content().contains("late\n");
-    }
-  }
-
   private LocalServerSettings settings(TestServer server) {
     SortedMap<String, String> parameters = new TreeMap<>();
-    parameters.put("archive_mode", mode);
+    parameters.put("archive_mode", "on");
     parameters.put("wal_keep_size", "0");
     parameters.put(
         "archive_command",
@@ -350,9 +341,7 @@ class BacklogKeeperIT {
     running.add(server);
     nodes.put(server.node.toString(), server.address());
     running.forEach(one -> one.local.setNodes(nodes));
-    if (mode.equals("off")) {
-      return;
-    }
+
     await(() -> Files.exists(server.config.dataDir().resolve(Backlog.FILE)));
     String slots =
         "select count(*) from pg_replication_slots where slot_name = '" + SlotNames.ARCHIVE + "'";
@@ -417,6 +406,13 @@ class BacklogKeeperIT {
     assertThat(DurableFiles.names(archive))
         .filteredOn(name -> !name.endsWith(".backup"))
         .containsExactlyInAnyOrderElementsOf(needed);
+  }
+
+  private void awaitSlotAtEnd(TestServer primary) {
+    String isAtEnd =
+        "select pg_current_wal_lsn() - min(restart_lsn) < %d from pg_replication_slots where slot_name = '%s'"
+            .formatted(SEGMENT, SlotNames.ARCHIVE);
+    await(() -> primary.sql(isAtEnd).equals("t"));
   }
 
   private int restore(TestServer backup) throws Exception {

@@ -3,6 +3,8 @@ package dev.primacy.agent.backlog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import dev.primacy.agent.backlog.BacklogChange.SetStatus;
+import dev.primacy.agent.backlog.BacklogChange.Status;
 import dev.primacy.agent.backlog.BacklogStore.View;
 import dev.primacy.agent.copy.CopySpace;
 import dev.primacy.core.wal.Lsn;
@@ -64,7 +66,6 @@ class BacklogStoreTest {
     files("", name(3, 6));
     Files.writeString(directory.history().file(2), HistoryFiles.NEUTRAL);
 
-    store.markStandby(view(), backlog(name(3, 6), 1));
     store.promote(end(), NEXT);
 
     assertThat(status.read().ready()).containsOnly("00000003.history");
@@ -74,7 +75,7 @@ class BacklogStoreTest {
   void aPrimaryKeepsItsOfferForASkippedNumberAndCountsOnlyItsAncestors() throws IOException {
     saved(backlog(name(3, 6), 2));
     files(".ready", "00000002.history");
-    status.markDone("00000003.history");
+    status.set("00000003.history", Status.DONE);
 
     assertThat(store.adopt(view())).isTrue();
 
@@ -88,11 +89,11 @@ class BacklogStoreTest {
     long bytes = CopySpace.room(directory.wal()) / 10;
     kept.add(name(1, 1), bytes, _ -> true);
     for (int segment = 4; segment < 100; segment++) {
-      status.markReady(name(3, segment));
+      status.set(name(3, segment), Status.READY);
     }
 
     assertThatIOException().isThrownBy(() -> kept.add(name(1, 2), bytes, _ -> true));
-    assertThat(kept.names()).containsOnly(name(1, 1));
+    assertThat(kept.list()).containsOnly(name(1, 1));
   }
 
   @Test
@@ -102,24 +103,25 @@ class BacklogStoreTest {
     assertThat(store.adopt(view())).isTrue();
     assertThat(status.read().ready()).containsOnly(name(1, 3));
     store.save(view());
-    status.markDone(name(1, 3));
+    status.set(name(1, 3), Status.DONE);
 
     store = new BacklogStore(directory);
 
     assertThat(store.adopt(view())).isFalse();
-    assertThat(store.read(view()).orElseThrow().segments(chain, 6)).containsExactly(5L);
+    assertThat(store.read(view()).orElseThrow().listWanted(chain, 6)).containsExactly(5L);
   }
 
   @Test
-  void onlyThePrimarysOwnMarksProveThatAFileIsArchived() throws IOException {
+  void onlyThePrimarysOwnStatusFilesProveThatAFileIsArchived() throws IOException {
     Backlog owned =
         backlog(name(3, 4), 1)
             .withOwner(Optional.of(new Backlog.Owner(TOKEN, chain.lineage().current())));
-    Marks marks = new Marks(Set.of(name(3, 5)), Set.of(name(3, 4), name(3, 6), "00000003.history"));
+    StatusFiles status =
+        new StatusFiles(Set.of(name(3, 5)), Set.of(name(3, 4), name(3, 6), "00000003.history"));
 
-    assertThat(owned.advanced(chain, TOKEN, marks))
+    assertThat(owned.withProgress(chain, TOKEN, status))
         .isEqualTo(backlog(name(3, 5), 3).withOwner(owned.owner()));
-    assertThat(owned.advanced(chain, TOKEN + 1, marks)).as("a clone").isEqualTo(owned);
+    assertThat(owned.withProgress(chain, TOKEN + 1, status)).as("a clone").isEqualTo(owned);
   }
 
   @Test
@@ -127,22 +129,23 @@ class BacklogStoreTest {
     Backlog own = backlog(name(1, 1), 1);
     Backlog withHole = backlog(name(3, 5), 3).withLate(List.of(2L));
 
-    assertThat(own.merged(chain, withHole).segments(chain, 6)).containsExactly(2L, 5L);
-    assertThat(withHole.merged(chain, backlog(name(1, 3), 1)).late()).isEmpty();
-    assertThat(own.merged(chain, backlog(name(2, 9), 2))).isEqualTo(own);
-    assertThat(own.merged(chain, backlog(name(1, 1), 4))).isEqualTo(own);
-    assertThat(own.merged(chain, backlog(name(1, 9), 1)).segments(chain, 6))
+    assertThat(own.merge(chain, withHole).listWanted(chain, 6)).containsExactly(2L, 5L);
+    assertThat(withHole.merge(chain, backlog(name(1, 3), 1)).late()).isEmpty();
+    assertThat(own.merge(chain, backlog(name(2, 9), 2))).isEqualTo(own);
+    assertThat(own.merge(chain, backlog(name(1, 1), 4))).isEqualTo(own);
+    assertThat(own.merge(chain, backlog(name(1, 9), 1)).listWanted(chain, 6))
         .as("the old primary went on archiving behind the fork")
         .containsExactly(4L, 5L);
   }
 
   @Test
-  void workFromBeforeAPromotionChangesNoMarkAfterIt() throws IOException {
+  void workFromBeforeAPromotionChangesNoStatusAfterIt() throws IOException {
     files("", name(3, 6));
     View old = view();
     store.promote(end(), NEXT);
 
-    assertThatIOException().isThrownBy(() -> store.markStandby(old, backlog(name(1, 1), 1)));
+    assertThatIOException()
+        .isThrownBy(() -> store.setStatus(old, new SetStatus(name(3, 6), Status.READY)));
   }
 
   @Test
@@ -151,9 +154,9 @@ class BacklogStoreTest {
         backlog(name(3, 9), 3)
             .withLate(List.of(1L, 2L, 3L, 5L))
             .withOwner(Optional.of(new Backlog.Owner(TOKEN, NEXT)));
-    assertThat(Backlog.parse(whole.text())).hasValue(whole);
-    for (int length = 0; length < whole.text().length(); length++) {
-      assertThat(Backlog.parse(whole.text().substring(0, length))).isEmpty();
+    assertThat(Backlog.parse(whole.format())).hasValue(whole);
+    for (int length = 0; length < whole.format().length(); length++) {
+      assertThat(Backlog.parse(whole.format().substring(0, length))).isEmpty();
     }
   }
 
@@ -170,14 +173,14 @@ class BacklogStoreTest {
   }
 
   private void saved(Backlog backlog) throws IOException {
-    Files.writeString(directory.path().resolve(Backlog.FILE), backlog.text());
+    Files.writeString(directory.path().resolve(Backlog.FILE), backlog.format());
   }
 
-  private void files(String mark, String... names) throws IOException {
+  private void files(String suffix, String... names) throws IOException {
     for (String name : names) {
       Files.write(directory.wal().resolve(name), new byte[(int) BYTES]);
-      if (!mark.isEmpty()) {
-        Files.createFile(status.mark(name, mark));
+      if (!suffix.isEmpty()) {
+        Files.createFile(status.resolve(name, suffix));
       }
     }
   }

@@ -3,9 +3,9 @@ package dev.primacy.agent.slots;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_SLOTS_NOT_KEPT;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_SLOT_LOST;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_SLOT_NEAR_LIMIT;
-import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_SLOT_NOT_ON_PRIMARY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.agent.copy.CloneSlots;
 import dev.primacy.agent.server.OrdinaryUser;
 import dev.primacy.agent.server.TestCluster;
 import dev.primacy.agent.server.TestServer;
@@ -15,14 +15,18 @@ import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.config.SlotLimit;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.gate.AgentMode;
 import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.session.KeptSession;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -33,8 +37,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -115,6 +121,7 @@ class SlotKeeperIT {
   }
 
   @Test
+  @Tag("basic")
   void copiesFollowThePrimaryAndOtherSlotsAreLeftAlone() throws Exception {
     name("a", "b-1", "archive");
     create(b, "mine");
@@ -145,19 +152,25 @@ class SlotKeeperIT {
   }
 
   @Test
-  void aCopyStaysIfTheNewPrimaryNeverHadTheSlot() throws Exception {
-    TestServer c = cluster.standby("c", a, cluster.number());
-    TestCluster.attach(b, a, cluster.number());
-    create(a, "barman");
-    await(() -> names(b).equals("barman"));
-    TestCluster.detachInOrder(b, c);
-    c.restartAgent();
-    c.execute("select pg_drop_replication_slot(slot_name) from pg_replication_slots");
-    Files.deleteIfExists(c.config.dataDir().resolve(ForeignSlotsFile.PATH)); // as after a rewind
-    failOver(c);
-    TestCluster.attach(b, c, cluster.number());
-    await(() -> finds(b, SERVER_FINDING_KIND_SLOT_NOT_ON_PRIMARY));
-    assertThat(names(b)).isEqualTo("barman");
+  void aRoundThatBeganBeforeAPauseDropsNoSlotDuringIt() throws Exception {
+    name("a", "c");
+    await(() -> names(a).equals("primacy_c"));
+    // A pipe in place of a file holds a round while it reads its facts.
+    Path pipe = a.config.dataDir().resolve(ForeignSlotsFile.PATH);
+    assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
+    FutureTask<OutputStream> opened = new FutureTask<>(() -> Files.newOutputStream(pipe));
+    Thread.ofPlatform().daemon().start(opened);
+    await(opened::isDone);
+    try (OutputStream _ = opened.get()) {
+      Files.delete(pipe);
+      name("a");
+      a.local.noteGoal(new Goal.Paused(Goal.Paused.Serving.READS));
+      var _ = a.facts();
+    }
+
+    create(a, "later");
+    await(() -> a.details().getSlotsList().stream().anyMatch(s -> s.getName().equals("later")));
+    assertThat(names(a)).isEqualTo("later primacy_c");
   }
 
   @Test
@@ -192,8 +205,10 @@ class SlotKeeperIT {
     await(() -> slot(a, "primacy_b_1", "active").equals("false"));
     String position = slot(a, "primacy_b_1", "restart_lsn");
     try (SuperuserSession session = a.session()) {
-      new PrimarySlots(a.config, Duration.ZERO)
-          .update(new LocalSlots(a.config, session), Optional.empty());
+      LocalInstance instance = new LocalInstance(a.config);
+      instance.gate().setMode(AgentMode.MANAGED);
+      SlotEditor.ofLocalServer(instance, session, "postgres")
+          .apply(List.of(new SlotChange.Reset("primacy_b_1", Lsn.parse(position))), () -> false);
     }
     assertThat(slot(a, "primacy_b_1", "xmin")).isEmpty();
     assertThat(slot(a, "primacy_b_1", "restart_lsn")).isEqualTo(position);
@@ -216,20 +231,6 @@ class SlotKeeperIT {
   }
 
   @Test
-  void aCopyBeyondTheStandbysLimitIsReportedAndWaitsForItsReader() throws Exception {
-    create(a, "barman");
-    b.execute("alter system set wal_keep_size = 0", "alter system set max_slot_wal_keep_size = 1");
-    TestCluster.attach(b, a, cluster.number());
-    await(() -> names(b).equals("barman"));
-    var _ = writeAndCheckpoint();
-    await(() -> finds(b, SERVER_FINDING_KIND_SLOTS_NOT_KEPT));
-    assertThat(slot(b, "barman", "restart_lsn")).as("not created again").isEmpty();
-
-    a.execute("select pg_replication_slot_advance('barman', pg_current_wal_lsn())");
-    await(() -> slot(b, "barman", "wal_status").equals("reserved"));
-  }
-
-  @Test
   void slotsAreKeptOnAFullPrimaryWithoutHoldingTheStandbysPlaces() throws Exception {
     create(a, "barman");
     List<SuperuserSession> clients = new ArrayList<>();
@@ -247,6 +248,12 @@ class SlotKeeperIT {
     } finally {
       clients.forEach(SuperuserSession::close);
     }
+  }
+
+  @Test
+  void aCloneKeepsItsWalBeforeItsBackupBegins() throws Exception {
+    List<String> options = new CloneSlots(b.config).create(a.config.listen());
+    assertThat(slot(a, options.getLast().replace("--slot=", ""), "restart_lsn")).isNotEmpty();
   }
 
   @Test

@@ -19,6 +19,11 @@ public enum ChangeKind {
   UNLOGGED_TABLES("cleans up and reindexes unlogged tables after a restart", MANAGED),
   SLOTS("creates or drops replication slots", MANAGED),
   ARCHIVE("fetches, offers or deletes WAL and history files for the archive", MANAGED),
+  ARCHIVER_CLEANUP(
+      "restarts the archiver, or terminates its command, if a switchover has interrupted it",
+      OBSERVED,
+      PAUSED,
+      MANAGED),
   WAL_RETENTION("advances its own slots, or drops one that would fill the disk", PAUSED, MANAGED),
   NOTES("writes its own notes, such as timeline IDs and the archiver's progress", PAUSED, MANAGED),
   TEST_COMMITS("makes test commits, and verifies backups", PAUSED, MANAGED),

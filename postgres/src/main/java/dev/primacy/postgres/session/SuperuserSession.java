@@ -218,6 +218,11 @@ public final class SuperuserSession implements AutoCloseable {
     return false;
   }
 
+  /** Whether the server lets nobody in yet, or no longer. The observation reports that. */
+  public static boolean isStartingOrStopping(Exception trouble) {
+    return trouble instanceof SQLException refusal && "57P03".equals(refusal.getSQLState());
+  }
+
   @Override
   public void close() {
     try {

@@ -15,15 +15,13 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Reads the state of PostgreSQL's archiver in the background, and publishes what is wrong. */
 public final class ArchiverWatch implements AutoCloseable {
-  private static final Logger LOGGER = LoggerFactory.getLogger(ArchiverWatch.class);
+
   private static final String SUBJECT = "its archiver";
-  private static final long PAUSE_MILLIS = 2_000;
-  private static final int FILES_PER_MILLI_OF_PAUSE = 10;
+  private static final long INTERVAL_MILLIS = 2_000;
+  private static final int FILES_PER_MILLI_OF_INTERVAL = 10;
 
   private final LocalInstance instance;
   private final TrialFetch trial;
@@ -44,10 +42,10 @@ public final class ArchiverWatch implements AutoCloseable {
 
   /** Begins the checks that are due, and returns the last figures at once. */
   public Optional<Archiver> checkIfDue(ObservedServer server) {
-    long pause = Math.clamp(maxDelay().toMillis() / 10, 100, PAUSE_MILLIS);
+    long interval = Math.clamp(maxDelay().toMillis() / 10, 100, INTERVAL_MILLIS);
     long forLongQueue =
-        figures.map(Archiver::getWaitingFiles).orElse(0L) / FILES_PER_MILLI_OF_PAUSE;
-    rounds.start(Duration.ofMillis(pause + forLongQueue), this::check);
+        figures.map(Archiver::getWaitingFiles).orElse(0L) / FILES_PER_MILLI_OF_INTERVAL;
+    rounds.start(Duration.ofMillis(interval + forLongQueue), this::check);
     trial.startIfDue(server);
     return figures.map(trial::addTo);
   }
@@ -56,7 +54,7 @@ public final class ArchiverWatch implements AutoCloseable {
     return instance.config().cluster().postgres().backup().maxArchiveDelay();
   }
 
-  private synchronized void check() {
+  private synchronized void check() throws SQLException, IOException {
     try {
       long running =
           Postmaster.of(instance.config().dataDir())
@@ -78,8 +76,6 @@ public final class ArchiverWatch implements AutoCloseable {
       if (running == 0 || isOff()) {
         session.close();
       }
-    } catch (SQLException | IOException e) {
-      LOGGER.debug("the archiver's state is unknown, so the last one stays", e);
     } finally {
       session.endRound();
     }

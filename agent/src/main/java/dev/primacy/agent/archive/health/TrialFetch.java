@@ -42,8 +42,8 @@ final class TrialFetch {
   private static final Logger LOGGER = LoggerFactory.getLogger(TrialFetch.class);
   private static final String SUBJECT = "fetching from the archive";
   private static final Duration MINUTE = Duration.ofMinutes(1);
-  private static final int RETRIES_PER_PAUSE = 6;
-  private static final int PAUSES_FOR_THE_SAME_FILE = 10;
+  private static final int RETRIES_PER_INTERVAL = 6;
+  private static final int INTERVALS_FOR_THE_SAME_FILE = 10;
   private static final int MOST_UNPROVEN = 20;
   private static final int SYSTEM_ID_OFFSET = 24;
   private static final String NOT_FOUND = "backup.restore_command does not find it";
@@ -89,7 +89,7 @@ final class TrialFetch {
     if (!command().equals(testedCommand)) {
       rounds.postpone(Duration.ZERO);
     }
-    rounds.start(pause().dividedBy(RETRIES_PER_PAUSE), () -> round(server));
+    rounds.start(interval().dividedBy(RETRIES_PER_INTERVAL), () -> runRound(server));
   }
 
   Archiver addTo(Archiver figures) {
@@ -107,12 +107,12 @@ final class TrialFetch {
     return instance.config().cluster().postgres().backup().restoreCommand();
   }
 
-  private Duration pause() {
+  private Duration interval() {
     Duration maxDelay = instance.config().cluster().postgres().backup().maxArchiveDelay();
     return maxDelay.compareTo(MINUTE) < 0 ? maxDelay : MINUTE;
   }
 
-  private void round(ObservedServer server) {
+  private void runRound(ObservedServer server) throws SQLException, IOException {
     if (!command().equals(testedCommand)) {
       testedCommand = command();
       fetched = Optional.empty();
@@ -126,7 +126,10 @@ final class TrialFetch {
         instance.findings().publish(SUBJECT, prove(last.get()).stream().toList());
       }
     } catch (SQLException | IOException e) {
-      LOGGER.debug("the primary does not say what it has archived", e);
+      // A standby that has lost its primary is reported as that.
+      if (!(server instanceof ObservedServer.Standby standby) || standby.receiving()) {
+        throw e;
+      }
     }
   }
 
@@ -168,7 +171,7 @@ final class TrialFetch {
         // The oldest and the newest ones stay.
         unproven.remove(List.copyOf(unproven.keySet()).get(MOST_UNPROVEN / 2));
       }
-      unproven.put(last.file(), Deadline.in(pause()));
+      unproven.put(last.file(), Deadline.in(interval()));
     }
   }
 
@@ -187,7 +190,7 @@ final class TrialFetch {
             .filter(_ -> isOverdue && !closed)
             .map(why -> finding(next.getKey(), why, last));
       }
-      rounds.postpone(pause());
+      rounds.postpone(interval());
     }
     return Optional.empty();
   }
@@ -198,7 +201,7 @@ final class TrialFetch {
             && last.file().compareTo(file) > 0
             && (isFresh(last.file()) || fetch(last.file(), last).isEmpty());
     if (isHole) {
-      rounds.postpone(pause());
+      rounds.postpone(interval());
     }
     return Findings.problem(
         SERVER_FINDING_KIND_ARCHIVE_NOT_READABLE,
@@ -239,7 +242,7 @@ final class TrialFetch {
   }
 
   private Optional<String> succeeded(String file) {
-    Deadline again = Deadline.in(pause().multipliedBy(PAUSES_FOR_THE_SAME_FILE));
+    Deadline again = Deadline.in(interval().multipliedBy(INTERVALS_FOR_THE_SAME_FILE));
     fetched = Optional.of(new Fetched(file, System.nanoTime(), again));
     unproven.remove(file);
     return Optional.empty();

@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The files that are marked {@code .ready}. They show a stuck archiver whatever the cause is, and
+ * The files that have a {@code .ready} file. They show a stuck archiver whatever the cause is, and
  * unlike PostgreSQL's statistics they survive a crash.
  *
  * @param segments how many of the files are whole or partial segments
  * @param next the file that PostgreSQL takes next; empty if none waits
- * @param since when the oldest was marked, in milliseconds since 1970
+ * @param since when the oldest began to wait, in milliseconds since 1970
  */
 record WaitingFiles(long count, long segments, String next, long since) {
   private static final String READY = ".ready";
@@ -26,9 +26,9 @@ record WaitingFiles(long count, long segments, String next, long since) {
     long segments = 0;
     String history = "";
     String other = "";
-    try (DirectoryStream<Path> marks = Files.newDirectoryStream(statusDirectory)) {
-      for (Path mark : marks) {
-        String name = String.valueOf(mark.getFileName());
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(statusDirectory)) {
+      for (Path entry : entries) {
+        String name = String.valueOf(entry.getFileName());
         if (name.endsWith(READY)) {
           String file = name.substring(0, name.length() - READY.length());
           count++;
@@ -44,7 +44,9 @@ record WaitingFiles(long count, long segments, String next, long since) {
       throw new IOException(e);
     }
     long since =
-        Math.min(marked(statusDirectory, history, now), marked(statusDirectory, other, now));
+        Math.min(
+            readStatusTime(statusDirectory, history, now),
+            readStatusTime(statusDirectory, other, now));
     return new WaitingFiles(count, segments, history.isEmpty() ? other : history, since);
   }
 
@@ -52,8 +54,8 @@ record WaitingFiles(long count, long segments, String next, long since) {
     return known.isEmpty() || file.compareTo(known) < 0 ? file : known;
   }
 
-  /** The archiver may have renamed the mark meanwhile, which keeps its time. */
-  private static long marked(Path statusDirectory, String file, long now) {
+  /** The archiver may have renamed the status file meanwhile, which keeps its time. */
+  private static long readStatusTime(Path statusDirectory, String file, long now) {
     for (String suffix : List.of(READY, ".done")) {
       long time = statusDirectory.resolve(file + suffix).toFile().lastModified();
       if (time != 0) {
