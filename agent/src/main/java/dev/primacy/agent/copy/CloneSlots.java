@@ -7,6 +7,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.gate.ChangeGate;
 import dev.primacy.postgres.gate.ChangeKind;
+import dev.primacy.postgres.session.Queries;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,11 +49,24 @@ public final class CloneSlots {
   }
 
   /**
-   * Returns the options with which {@code pg_basebackup} creates a new slot on {@code source}. The
-   * slots of earlier attempts are deleted first, because a server has only a few.
+   * Creates a new slot on {@code source}, and returns the options with which {@code pg_basebackup}
+   * uses it. That program would create it only after its checkpoint, when another checkpoint may
+   * have removed the WAL. The slots of earlier attempts are deleted first, because a server has
+   * only a few.
    */
-  public synchronized List<String> create(Address source) throws IOException {
-    return List.of("--create-slot", "--slot=" + newName(source));
+  public synchronized List<String> create(Address source) throws IOException, SQLException {
+    String name = newName(source);
+    try (Connection connection = new CopySource(config, source).connectForReplication();
+        Statement statement = connection.createStatement()) {
+      // Under a limit of a few segments, the backup's own checkpoint would invalidate the slot.
+      if (Queries.all(connection, "SHOW max_slot_wal_keep_size", row -> row.getString(1))
+          .getFirst()
+          .matches("0|\\d\\d?MB")) {
+        return List.of("--create-slot", "--slot=" + name);
+      }
+      statement.execute("CREATE_REPLICATION_SLOT " + name + " PHYSICAL RESERVE_WAL");
+      return List.of("--slot=" + name);
+    }
   }
 
   /** Lets the source of a rewind keep its WAL, from its last checkpoint on. */

@@ -345,7 +345,7 @@ final class DataDirectoryCloner {
   }
 
   private List<String> baseBackup(Address from, Path draft, Collection<Path> tablespaces)
-      throws IOException {
+      throws IOException, SQLException {
     LocalServerSettings config = instance.config();
     List<String> command = new ArrayList<>();
     command.add(config.program("pg_basebackup").toString());
