@@ -283,12 +283,16 @@ public final class Failover {
   }
 
   /**
-   * The same for any node that would have enough standbys, if the chosen one can never have them.
+   * The same for any node, if only another primary can have enough standbys. The missing node may
+   * be that primary, or one of its standbys.
    */
   private static boolean isWritableChoiceReconnecting(
       ClusterView view, ChoosingPrimary begun, PrimaryChoice choice) {
     List<NodeId> left =
-        view.state().nodes().ids().stream().filter(n -> !n.equals(begun.cause().node())).toList();
+        view.state().nodes().ids().stream()
+            .filter(n -> !n.equals(begun.cause().node()))
+            .filter(n -> view.observations(n).connected() || isReconnecting(view, n))
+            .toList();
     Predicate<NodeId> hasStandbys =
         primary ->
             left.stream().filter(n -> view.canAcknowledgeFor(primary, n)).count()
@@ -296,10 +300,8 @@ public final class Failover {
     return !begun.isPlanned()
         && !hasStandbys.test(choice.candidate())
         && !view.operationLasts(view.times().patience())
-        && left.stream()
-            .filter(view.state().nodes()::mayBePromoted)
-            .filter(hasStandbys)
-            .anyMatch(n -> isReconnecting(view, n));
+        && left.stream().filter(view.state().nodes()::mayBePromoted).anyMatch(hasStandbys)
+        && left.stream().anyMatch(n -> isReconnecting(view, n));
   }
 
   private static boolean isReconnecting(ClusterView view, NodeId node) {

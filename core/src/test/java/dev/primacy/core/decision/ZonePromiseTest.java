@@ -148,6 +148,15 @@ final class ZonePromiseTest {
   }
 
   @Test
+  void aFailoverWaitsForAStandbyThatTheOnlyWritablePrimaryNeeds() {
+    ClusterBuilder cluster = settled(cluster("x y y x x", ON + " standbys=2"));
+    cluster.begin().unheard("a").candidate("b", "1:100").candidate("d", "1:100");
+    cluster.reconnected("c").reconnected("e").silent("e", 60_000);
+    assertThat(Failover.decide(cluster.view()))
+        .isEqualTo(new Decision.Hold(NoActionReason.WAITING_FOR_CANDIDATES));
+  }
+
+  @Test
   void aNewPrimaryDoesNotWaitForASecondFallback() {
     ClusterBuilder cluster = settled(lose(cluster("x x x y", FALLBACK), "d", 30_000));
 
