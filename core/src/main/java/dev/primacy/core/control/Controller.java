@@ -160,7 +160,7 @@ public final class Controller {
 
   /** Returns everything that a decision depends on now. Status and explanations use it, too. */
   public ClusterView view(MonoTime now) {
-    return observations.view(state, leases.ends(state, now), fences, now);
+    return observations.view(state, leases, fences, now);
   }
 
   private void connection(NodeId node, boolean open, boolean duplicate) {

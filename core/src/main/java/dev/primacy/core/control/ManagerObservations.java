@@ -2,6 +2,7 @@ package dev.primacy.core.control;
 
 import static dev.primacy.core.safeguard.Safeguard.DETECT_RESTORED_HOST;
 
+import dev.primacy.core.candidate.FailoverDelay;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.durability.DurabilityRule;
@@ -238,23 +239,22 @@ final class ManagerObservations {
                 && !report.memory().goal().equals(order.goal())));
   }
 
-  /**
-   * @param leaseEnds when the lease of each earlier primary has certainly expired; empty if this
-   *     manager is not the leader
-   */
-  ClusterView view(
-      ClusterState state,
-      SortedMap<NodeId, MonoTime> leaseEnds,
-      FenceAttempts fences,
-      MonoTime now) {
+  ClusterView view(ClusterState state, Leases leases, FenceAttempts fences, MonoTime now) {
     Optional<PrimaryWalSample> last = sample.filter(s -> s.isOf(state));
     // If this manager started in the middle of an operation, the operation counts from that start.
     operationSince = Optional.of(operationSince.orElse(now));
+    var times = times(state);
+    var judgement = judge(state, now);
+    // If a healthy primary were cut off now, it would write on until its standbys have detached.
+    MonoTime noticed =
+        judgement.verdict() == Verdict.HEALTHY && state.primaryEpoch().isPresent()
+            ? now.plus(times.silent().plus(FailoverDelay.forSilence(state)).plus(times.grace()))
+            : now;
     return new ClusterView(
         state,
-        times(state),
+        times,
         observationsByNode,
-        judge(state, now),
+        judgement,
         suspectedSince,
         now,
         operationSince.get(),
@@ -263,10 +263,10 @@ final class ManagerObservations {
         unacknowledged,
         last.map(PrimaryWalSample::position),
         last.map(PrimaryWalSample::inFlightBytes).orElse(0L),
-        last.map(s -> s.unseenBytes(leaseEnds, state.policy().times(), now))
+        last.map(s -> s.unseenBytes(leases.ends(state, noticed), state.policy().times(), now))
             .orElseGet(OptionalLong::empty),
-        leaseEnds,
-        fences.view(last, now),
+        leases.ends(state, now),
+        fences.view(last, noticed),
         acknowledged.furthest(),
         progress,
         marks.list(),

@@ -79,6 +79,17 @@ final class FenceAttemptsTest {
     assertThat(requests()).isEmpty();
   }
 
+  /** Otherwise {@code check} promises a failover that the limit on the loss then forbids. */
+  @Test
+  void theEstimateForAHealthyPrimaryIncludesTheTimeToNoticeItsFailure() {
+    silentPrimary(POLICY);
+    long atFailure = controller.view(now).hostFences().unseenBytes().orElseThrow();
+    cluster.primary(p -> p.at("1:3100"));
+    report("a");
+    assertThat(controller.view(now).hostFences().unseenBytes().orElseThrow())
+        .isGreaterThanOrEqualTo(atFailure);
+  }
+
   @Test
   void aForcedFailoverDoesNotCountOnIt() {
     silentPrimary(POLICY);

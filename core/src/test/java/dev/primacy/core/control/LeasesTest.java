@@ -212,8 +212,8 @@ final class LeasesTest {
     cluster.primary(p -> p.at("1:1100"));
     proven(report(Duration.ofSeconds(1).toNanos()));
     assertThat(controller.view(now).unseenBytes())
-        .as("1000 bytes a second for 5.5 s")
-        .hasValue(5500);
+        .as("1000 bytes a second, until its standbys have detached and its last extension is over")
+        .hasValue(8700);
   }
 
   @Test
