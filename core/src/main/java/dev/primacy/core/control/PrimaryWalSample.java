@@ -53,7 +53,7 @@ record PrimaryWalSample(
   // A stall or a restart of the agent leaves a gap. After a longer one, real lag could hide in it.
   private static final Duration LONGEST_GAP = Duration.ofSeconds(10);
 
-  /** Returns the newest sample after a report; empty if the WAL end can no longer be known. */
+  /** Returns the newest sample after a report; empty until a primary has reported. */
   static Optional<PrimaryWalSample> after(
       Optional<PrimaryWalSample> before,
       PrimaryEpoch primaryEpoch,
@@ -91,7 +91,7 @@ record PrimaryWalSample(
           ObservedServer.Down _,
           ObservedServer.Absent _,
           ObservedServer.Unusable _ ->
-          before.filter(s -> s.ended || s.isRecent(times, now)).map(PrimaryWalSample::asEnded);
+          before.map(s -> s.ended ? s : s.withEnd(s.isRecent(times, now)));
     };
   }
 
@@ -146,9 +146,12 @@ record PrimaryWalSample(
     return timeKnown && now.since(at).compareTo(times.current()) <= 0;
   }
 
-  private PrimaryWalSample asEnded() {
+  /**
+   * If the end came unseen, the sample is only a lower bound. The limit on the lag still needs it.
+   */
+  private PrimaryWalSample withEnd(boolean seen) {
     return new PrimaryWalSample(
-        epoch, primary, position, rate, recent, agent, clockOffset, at, timeKnown, true);
+        epoch, primary, position, rate, recent, agent, clockOffset, at, seen, seen);
   }
 
   /** Returns how much WAL the primary wrote in about the last second before this sample. */

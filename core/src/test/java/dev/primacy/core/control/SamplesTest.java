@@ -80,7 +80,8 @@ final class SamplesTest {
     now = new MonoTime(now.nanos() + 1_201_000_000L);
     crash();
     reportAll();
-    assertThat(controller.view(now).lastSampled()).isEmpty();
+    assertThat(controller.view(now).unseenBytes()).isEmpty();
+    assertThat(controller.view(now).lastSampled()).as("but not less").hasValue(Texts.at("1:100"));
   }
 
   /** The network had held it back: what counts is when the agent made it. */
@@ -91,7 +92,7 @@ final class SamplesTest {
     reportAll(); // all reports of this test were made at the same time
     crash();
     reportAll();
-    assertThat(controller.view(now).lastSampled()).isEmpty();
+    assertThat(controller.view(now).unseenBytes()).isEmpty();
   }
 
   /** The agent was stuck, and repeated an old report each time it connected to this new manager. */
@@ -103,7 +104,7 @@ final class SamplesTest {
 
     crash();
     report("a");
-    assertThat(controller.view(now).lastSampled()).isEmpty();
+    assertThat(controller.view(now).unseenBytes()).isEmpty();
   }
 
   /** The repeated report would show a primary that writes nothing until its lease ends. */
