@@ -6,6 +6,8 @@ import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.simulation.postgres.SimulatedHost;
+import dev.primacy.simulation.scenario.HostSettings;
 import dev.primacy.simulation.scenario.Scenario;
 import dev.primacy.simulation.search.RunStatistics;
 import dev.primacy.simulation.search.SimulationResult;
@@ -80,6 +82,10 @@ public final class Simulation {
         recovers(
             "WritesResume", () -> world.raft().state().operation() instanceof Operation.Steady);
     world.makeDelaysLong(false);
+    // A delayed standby never catches up if its slot keeps less WAL than one delay brings.
+    if (scenario.hosts().stream().anyMatch(HostSettings::delayed)) {
+      world.network().hosts().forEach(SimulatedHost::keepAllWal);
+    }
     if (!writes || !recovers("Liveness", this::isWell)) {
       return new SimulationResult.Passed(numbers().asExcused());
     }
@@ -175,10 +181,7 @@ public final class Simulation {
   }
 
   private boolean followsItsTag(ClusterState state, NodeId node, Set<NodeId> standbys) {
-    // The slots of such a run keep less WAL than one delay brings, so each move costs a clone.
-    if (scenario.host(node.name()).delayed() && scenario.pace().walKept() < Long.MAX_VALUE) {
-      return true;
-    }
+
     return state.upstreamTags().choices(node).stream()
         .limit(1)
         .filter(standbys::contains)
