@@ -3,6 +3,7 @@ package dev.primacy.core.decision;
 import dev.primacy.core.candidate.CandidateProof;
 import dev.primacy.core.candidate.CandidateRanking;
 import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
@@ -29,11 +30,28 @@ final class DelayedStandbys {
     return view.isDelayed(id)
         && NodeAdmission.mayEndWait(view, id)
         && !streams(view, id)
-        && view.unacknowledged()
-            .filter(wal ->
-                wal.epoch().equals(view.state().epoch())
-                    && view.now().since(wal.since()).compareTo(view.times().stuck()) >= 0)
-            .isPresent();
+        && (haveCommitsWaitedLong(view) || isNeededForHigherW(view, id));
+  }
+
+  private static boolean haveCommitsWaitedLong(ClusterView view) {
+    return view.unacknowledged()
+        .filter(wal ->
+            wal.epoch().equals(view.state().epoch())
+                && view.now().since(wal.since()).compareTo(view.times().stuck()) >= 0)
+        .isPresent();
+  }
+
+  /**
+   * A primary terminates its walsenders to raise W. If this standby stayed away, a fallback would
+   * lower W again, and the same would happen after each delay.
+   */
+  private static boolean isNeededForHigherW(ClusterView view, NodeId id) {
+    PrimaryEpoch last = view.state().primaryEpochs().getLast();
+    DurabilityRule newest = last.newestRule().rule();
+    return view.shortSince().isPresent()
+        && newest.names(id)
+        && last.rules().stream()
+            .anyMatch(logged -> Math.max(1, logged.rule().required()) < newest.required());
   }
 
   private static boolean streams(ClusterView view, NodeId id) {

@@ -198,6 +198,16 @@ final class UnequalNodesTest {
     assertThat(suspendsDelayOfC(cluster.promotion("b", PromotionPriority.MUST_NOT))).isTrue();
   }
 
+  @Test
+  void aDelayIsSuspendedAtOnceIfAHigherWNeedsTheStandby() {
+    ClusterBuilder cluster =
+        aCluster(Policies.standbys(2)).withPrimary("a").withStandby("b").withStandby("c");
+    cluster.pendingRule(1, "b").activate().admit("c").pendingRule(2, "b c");
+    cluster.sees("c", aStandby().delayed().build()).given(v -> v.shortFor(0));
+
+    assertThat(suspendsDelayOfC(cluster)).isTrue();
+  }
+
   private static boolean suspendsDelayOfC(ClusterBuilder cluster) {
     return NodeGoals.of(cluster.view(), Texts.node("c")).orElseThrow().suspendsApplyDelay();
   }
