@@ -124,8 +124,8 @@ public final class Failover {
               : result.reason());
     }
     PrimaryChoice choice = result.choice().get();
-    if (view.hostFences().isRunning(choice.candidate())) {
-      return new Hold(NoActionReason.WAITING_FOR_FENCE_COMMAND); // its host is about to go off
+    if (view.hostFences().isGoingOff(choice.candidate(), view.now(), view.times().silent())) {
+      return new Hold(NoActionReason.WAITING_FOR_FENCE_COMMAND);
     }
     // If the crashed primary is a candidate and still not the choice, waiting would change nothing.
     if (FailoverDelay.restarting(view, begun)

@@ -50,6 +50,15 @@ public record HostFences(
     return attempts.get(node) instanceof Attempt.Running;
   }
 
+  /**
+   * Whether the host is being switched off, or was so recently that its last report still counts.
+   */
+  public boolean isGoingOff(NodeId node, MonoTime now, Duration silent) {
+    return isRunning(node)
+        || (attempts.get(node) instanceof Attempt.Off(MonoTime at)
+            && now.since(at).compareTo(silent) <= 0);
+  }
+
   public boolean isOff(NodeId node) {
     return attempts.get(node) instanceof Attempt.Off;
   }

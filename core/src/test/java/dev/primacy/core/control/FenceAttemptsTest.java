@@ -130,6 +130,20 @@ final class FenceAttemptsTest {
   }
 
   @Test
+  void aHostThatWasSwitchedOffIsNotChosenForItsLastReport() {
+    silentPrimary(POLICY);
+    begin();
+    cluster.candidate("a", "1:1200");
+    report("a");
+    end(CONFIRMED);
+    assertThat(choice()).isEmpty();
+
+    pass(3);
+    report("a");
+    assertThat(choice().orElseThrow().candidate()).as("switched on again").hasToString("a");
+  }
+
+  @Test
   void neverRunsInASwitchover() {
     silentPrimary(POLICY);
     NodeId b = new NodeId("b");
