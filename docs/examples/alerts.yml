@@ -1,4 +1,5 @@
 # Alert rules for Prometheus. docs/reference/metrics.md explains each alert and what to do.
+# The managers decide what is wrong (docs/reference/diagnostics.md). These rules say how long it may last, and how urgent it is.
 #
 # Only the leading manager exports the metrics of a whole cluster. `max by` keeps an alert stable when another
 # manager becomes leader. If one Prometheus watches several groups of managers, add the label that separates them.
@@ -6,13 +7,18 @@ groups:
   - name: primacy
     rules:
       - alert: PrimacyNoPrimary
-        expr: >-
-          max by (cluster) (primacy_cluster_primary_up) == 0
-          unless max by (cluster) (primacy_cluster_commit_wait_seconds) > 0
+        expr: max by (cluster) (primacy_diagnostic{code="no_primary"}) unless max by (cluster) (primacy_diagnostic{code="commits_wait"})
         for: 15s
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }} has no primary: writes fail"
+
+      - alert: PrimacyPrimaryInDoubt
+        expr: max by (cluster) (primacy_diagnostic{code="primary_in_doubt"})
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "the managers cannot tell whether {{ $labels.cluster }} accepts writes, and do not fail over: run primacy check"
 
       - alert: PrimacyNoLeader
         expr: absent(primacy_manager_role{role="leader"})
@@ -28,29 +34,28 @@ groups:
           summary: "a bug has interrupted a manager's work for {{ $labels.cluster }}: a failover may not work"
 
       - alert: PrimacyCommitsWait
-        expr: >-
-          max by (cluster) (primacy_cluster_commit_wait_seconds) > 0
+        expr: max by (cluster) (primacy_diagnostic{code="commits_wait"})
         for: 15s
         labels: {severity: critical}
         annotations:
           summary: "commits in {{ $labels.cluster }} hang: too few standbys acknowledge them"
 
       - alert: PrimacyDurabilityDegraded
-        expr: max by (cluster) (primacy_cluster_durability_degraded) == 1
+        expr: max by (cluster) (primacy_diagnostic{code="durability_reduced"})
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "commits in {{ $labels.cluster }} wait for fewer standbys than its policy requires"
 
       - alert: PrimacyUnprotectedWriter
-        expr: max by (cluster, writer, remedy) (primacy_agent_unprotected_writer)
+        expr: max by (cluster) (primacy_diagnostic{code="unprotected_writer"})
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "a failover of {{ $labels.cluster }} may lose commits of {{ $labels.writer }}; {{ $labels.remedy }}"
+          summary: "a failover of {{ $labels.cluster }} may lose commits that wait for no standby: run primacy check"
 
       - alert: PrimacyZonePromiseBroken
-        expr: max by (cluster) (primacy_cluster_zone_promise_broken) == 1
+        expr: max by (cluster) (primacy_diagnostic{code="zone_promise_broken"})
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -63,21 +68,21 @@ groups:
           summary: "{{ $labels.cluster }} had a failover in the last 15 minutes"
 
       - alert: PrimacyBackupNotVerified
-        expr: max by (cluster) (primacy_cluster_backup_verify_failed + primacy_cluster_backup_verify_overdue) > 0
+        expr: max by (cluster) (primacy_diagnostic{code=~"backup_verify_failed|backup_verify_overdue"})
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "a restore of {{ $labels.cluster }} may not work: run primacy check"
 
       - alert: PrimacyUnexpectedPrimary
-        expr: max by (cluster) (primacy_node_state{state="unexpected_primary"}) unless max by (cluster) (primacy_cluster_paused) == 1
+        expr: max by (cluster) (primacy_diagnostic{code="unexpected_primary"}) unless max by (cluster) (primacy_cluster_paused) == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }} may have two primaries: run primacy status"
 
       - alert: PrimacyAdoptionStuck
-        expr: max by (cluster) (primacy_cluster_phase{phase="adopting"})
+        expr: max by (cluster) (primacy_diagnostic{code="adoption_waits"})
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -93,21 +98,21 @@ groups:
           summary: "{{ $labels.cluster }} {{ $labels.node }} is still paused: run primacy status"
 
       - alert: PrimacyFailoverWouldBeSlow
-        expr: max by (cluster) (primacy_cluster_expected_write_gap_seconds - primacy_cluster_failover_delay_seconds) > 15
+        expr: max by (cluster) (primacy_diagnostic{code=~"failover_slow|failover_time_unknown"})
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "a failover of {{ $labels.cluster }} would stop writes for a long or unknown time: run primacy check"
 
       - alert: PrimacyNoFailoverPossible
-        expr: max by (cluster) (primacy_cluster_failover_possible) == 0 unless max by (cluster) (primacy_cluster_paused) == 1
+        expr: max by (cluster) (primacy_diagnostic{code=~"failover_impossible|managers_on_primary"})
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "no standby of {{ $labels.cluster }} could take over if the primary failed now: run primacy check"
+          summary: "{{ $labels.cluster }} would have no failover if the primary failed now: run primacy check"
 
       - alert: PrimacyFailoversUsedUp
-        expr: max by (cluster) (primacy_cluster_failovers_left) == 0
+        expr: max by (cluster) (primacy_diagnostic{code="failover_delayed"})
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }} had many failovers in a row, and the next may wait up to a minute: run primacy history"
@@ -119,12 +124,12 @@ groups:
         annotations:
           summary: "standby {{ $labels.node }} of {{ $labels.cluster }} is {{ $value | humanize1024 }}B behind the primary"
 
-      - alert: PrimacyStandbyNotStreaming
-        expr: max by (cluster, node) (primacy_node_state{role="standby",state!="streaming"}) == 1
+      - alert: PrimacyStandbyNotReady
+        expr: max by (cluster, node) (primacy_diagnostic{code=~"standby_not_ready|standby_not_streaming|observed_node_not_ready"})
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "standby {{ $labels.node }} of {{ $labels.cluster }} does not stream from the primary"
+          summary: "standby {{ $labels.node }} of {{ $labels.cluster }} does not stream, or could not take over: run primacy check"
 
       - alert: PrimacyAgentSilent
         expr: max by (cluster, node) (primacy_node_heard) == 0
@@ -134,48 +139,54 @@ groups:
           summary: "no manager receives reports from the agent of {{ $labels.node }} in {{ $labels.cluster }}"
 
       - alert: PrimacyNodeInTrouble
-        expr: primacy_agent_trouble == 1
+        expr: max by (cluster, node) (primacy_diagnostic{code=~"node_error|role_change_failed"})
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} has a problem: run primacy status to see it"
 
       - alert: PrimacyArchiverBehind
-        expr: max by (cluster) (primacy_agent_problem{kind=~"archiver_fails|archiver_lags"})
+        expr: max by (cluster) (primacy_diagnostic{code=~"archiver_fails|archiver_lags|archived_file_differs|archived_file_not_compared"})
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "WAL of {{ $labels.cluster }} does not reach the archive in time: run primacy check"
 
       - alert: PrimacyRestoreAtRisk
-        expr: >-
-          max by (cluster) (primacy_agent_problem{kind=~"archive_not_readable|archive_hole|history_not_archived|foreign_timeline|timeline_clash"})
-          unless max by (cluster) (primacy_agent_problem{kind="archiver_fails"})
+        expr: max by (cluster) (primacy_diagnostic{code=~"archive_not_readable|archive_hole|history_not_archived|foreign_timeline|timeline_clash",severity="problem"})
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "a restore of {{ $labels.cluster }} may fail or end early: run primacy check"
 
       - alert: PrimacyArchiverOff
-        expr: max by (cluster, node) (primacy_node_archiver_off) == 1
+        expr: max by (cluster, node) (primacy_diagnostic{code="archiver_off",severity="problem"})
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} archives no WAL as a primary: run primacy check"
 
       - alert: PrimacyProblemRemains
-        expr: max by (cluster, kind) (primacy_agent_problem{kind!~"archiver_.*|archived_file_.*|archive_not_readable|archive_hole|history_not_archived|foreign_timeline|timeline_clash|restart_pending|role_change_failed|unprotected_writer"})
+        # Every problem that has no alert of its own, except for a restart that is pending.
+        expr: >-
+          max by (cluster, code) (primacy_diagnostic{severity="problem",
+          code!~"adoption_waits|archive_hole|archive_not_readable|archived_file_differs|archived_file_not_compared|archiver_fails",
+          code!~"archiver_lags|archiver_off|backup_verify_failed|backup_verify_overdue|certificate_expires|commits_wait",
+          code!~"controller_failed|failover_delayed|failover_impossible|failover_slow|foreign_timeline|history_not_archived",
+          code!~"manager_outside_group|manager_unreachable|managers_on_primary|no_primary|node_error|observed_node_not_ready",
+          code!~"pause_overdue|paused|pooler_error|primary_in_doubt|restart_pending|role_change_failed",
+          code!~"standby_not_ready|timeline_clash|unexpected_primary|unprotected_writer|zone_promise_broken"})
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }} has the problem {{ $labels.kind }}: run primacy check"
+          summary: "{{ $labels.cluster }} has the problem {{ $labels.code }}: run primacy check"
 
       - alert: PrimacyManagerUnreachable
-        expr: max by (peer) (primacy_raft_member_silent_seconds) > 5
+        expr: max by (node) (primacy_diagnostic{code=~"manager_unreachable|manager_outside_group"})
         for: 15s
         labels: {severity: warning}
         annotations:
-          summary: "the leading manager cannot reach manager {{ $labels.peer }}"
+          summary: "manager {{ $labels.node }} does not take part: run primacy managers"
 
       - alert: PrimacyCloneGivenUp
         expr: primacy_agent_clone_given_up == 1
@@ -184,15 +195,13 @@ groups:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} has stopped trying to clone the primary"
 
       - alert: PrimacyCertificateExpires
-        expr: >-
-          primacy_manager_certificate_remaining_seconds < 30 * 86400
-          or primacy_agent_certificate_remaining_seconds < 30 * 86400
+        expr: max by (cluster) (primacy_diagnostic{code="certificate_expires"})
         labels: {severity: warning}
         annotations:
-          summary: "the certificate of {{ $labels.manager }}{{ $labels.node }} expires in {{ $value | humanizeDuration }}"
+          summary: "the certificate of a manager or an agent expires within 30 days: run primacy check"
 
       - alert: PrimacyPoolerInTrouble
-        expr: max by (cluster) (primacy_poolers_in_trouble) > 0
+        expr: max by (cluster) (primacy_diagnostic{code="pooler_error"})
         for: 1m
         labels: {severity: warning}
         annotations:

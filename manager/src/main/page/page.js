@@ -71,13 +71,17 @@ function archiverLine(archiver) {
   return line(element('small', '', `archiver: ${waiting}${last}`));
 }
 
-function nodeCard(node) {
-  const works = ['running', 'streaming'].includes(node.state) && !node.trouble;
+function nodeCard(node, diagnostics) {
+  const works = ['running', 'streaming'].includes(node.state) && !diagnostics.some(each => each.severity === 'SEVERITY_PROBLEM' && each.code !== 'paused' && each.nodes.includes(node.name));
   const role = words(node.role, 'ROLE');
   const tone = node.agent_paused ? 'busy' : 'good';
   return card(works ? tone : 'bad', `${node.name}: ${node.sync_standby && role === 'standby' ? 'synchronous ' : ''}${role}`,
     line(`${node.agent_paused ? 'paused, ' : ''}${node.state.replaceAll('_', ' ')}, ${node.address}${node.zone ? `, zone ${node.zone}` : ''}`), role !== 'primary' && lagChart(node),
     archiverLine(node.details?.archiver));
+}
+
+function diagnosticCard({cluster, message, remedy, code}, tone) {
+  return element('div', `card ${tone}`, line(cluster && `${cluster}: `, message), remedy && line(remedy), element('small', '', code));
 }
 
 function managerCard(manager) {
@@ -177,7 +181,7 @@ function showClusters(summaries) {
   old.slice(summaries.length).forEach(row => row.remove());
 }
 
-function showState({status, problems, operations}) {
+function showState({status, operations}) {
   const [cluster] = status.clusters;
   const {summaries} = status;
   const troubled = summaries.filter(each => each.problems).length;
@@ -186,9 +190,12 @@ function showState({status, problems, operations}) {
   document.getElementById('back').hidden = showsMany || !location.search;
   document.querySelectorAll('.one, .many').forEach(part => { part.hidden = part.matches('.many') !== showsMany; });
   show('headline', [document.title]);
-  show('problems', problems.length || troubled ? problems.map(text => element('p', 'card bad', text)) : [element('p', 'card good', 'No problem found.')]);
+  const found = [status, ...status.clusters].flatMap(each => each.diagnostics);
+  const cards = (severity, tone) => found.filter(each => each.severity === severity).map(each => diagnosticCard(each, tone));
+  const problems = cards('SEVERITY_PROBLEM', 'bad');
+  show('problems', [...problems, !problems.length && !troubled && element('p', 'card good', 'No problem found.'), ...cards('SEVERITY_WARNING', 'busy')]);
   showClusters(summaries);
-  show('nodes', (cluster?.nodes ?? []).map(nodeCard));
+  show('nodes', (cluster?.nodes ?? []).map(node => nodeCard(node, cluster.diagnostics)));
   const access = cluster ? accessCards(cluster) : [];
   show('access', access.length ? access : ['None.']);
   const backup = backupCards(cluster?.backup ?? {});

@@ -3,19 +3,16 @@ rule_files: [alerts.yml]
 tests:
   - interval: 1m
     input_series:
-      - {series: 'primacy_agent_problem{cluster="down", node="a", kind="archiver_fails"}', values: '1+0x12'}
-      - {series: 'primacy_agent_problem{cluster="down", node="b", kind="archive_not_readable"}', values: '1+0x12'}
-      - {series: 'primacy_agent_problem{cluster="hangs", kind="archiver_lags"}', values: '1+0x12'}
-      - {series: 'primacy_agent_problem{cluster="briefly", kind="archiver_fails"}', values: '_x11 1 1'}
-      - {series: 'primacy_agent_problem{cluster="drops", kind="archive_not_readable"}', values: '1+0x12'}
-      - {series: 'primacy_agent_problem{cluster="slot", kind="unread_slot"}', values: '1+0x12'}
-      - {series: 'primacy_agent_problem{cluster="planned", kind="restart_pending"}', values: '1+0x12'}
-      - {series: 'primacy_agent_problem{cluster="subscriber", kind="unprotected_writer"}', values: '1+0x12'}
-      - {series: 'primacy_agent_unprotected_writer{cluster="subscriber", writer="s", remedy="r"}', values: '1+0x12'}
-      - {series: 'primacy_node_archiver_off{cluster="uneven"}', values: '1+0x12'}
-      - {series: 'primacy_node_archiver_off{cluster="even"}', values: '0+0x12'}
-      - {series: 'primacy_cluster_zone_promise_broken{cluster="one-zone"}', values: '0+0x9 1+0x2'}
-      - {series: 'primacy_cluster_zone_promise_broken{cluster="zone-back"}', values: '1+0x9 0+0x2'}
+      - {series: 'primacy_diagnostic{cluster="down", node="a", severity="problem", code="archiver_fails"}', values: '1+0x12'}
+      - {series: 'primacy_diagnostic{cluster="hangs", severity="problem", code="archiver_lags"}', values: '1+0x12'}
+      - {series: 'primacy_diagnostic{cluster="briefly", severity="problem", code="archiver_fails"}', values: '_x11 1 1'}
+      - {series: 'primacy_diagnostic{cluster="drops", severity="problem", code="archive_not_readable"}', values: '1+0x12'}
+      - {series: 'primacy_diagnostic{cluster="slot", severity="problem", code="unread_slot"}', values: '1+0x12'}
+      - {series: 'primacy_diagnostic{cluster="planned", severity="problem", code="restart_pending"}', values: '1+0x12'}
+      - {series: 'primacy_diagnostic{cluster="subscriber", severity="problem", code="unprotected_writer"}', values: '1+0x12'}
+      - {series: 'primacy_diagnostic{severity="problem", code="archiver_off", cluster="uneven"}', values: '1+0x12'}
+      - {series: 'primacy_diagnostic{severity="problem", code="zone_promise_broken", cluster="one-zone"}', values: '_x10 1+0x2'}
+      - {series: 'primacy_diagnostic{severity="problem", code="zone_promise_broken", cluster="zone-back"}', values: '1+0x9 stale'}
     promql_expr_test:
       - expr: count by (alertname, cluster) (ALERTS{cluster!="", alertstate="firing"})
         eval_time: 12m
@@ -32,8 +29,8 @@ tests:
       - {series: 'primacy_poolers{cluster="lost-a-new-one"}', values: '1+0x4 2+0x4 1+0x4'}
       - {series: 'primacy_poolers{cluster="lost-the-last"}', values: '1+0x9 0+0x4'}
       - {series: 'primacy_poolers{cluster="counted-twice"}', values: '1+0x4 2 1+0x8'}
-      - {series: 'primacy_poolers_in_trouble{cluster="broken"}', values: '0+0x9 1+0x4'}
-      - {series: 'primacy_poolers_in_trouble{cluster="mended"}', values: '1+0x9 0+0x4'}
+      - {series: 'primacy_diagnostic{severity="problem", code="pooler_error", cluster="broken"}', values: '_x10 1+0x4'}
+      - {series: 'primacy_diagnostic{severity="problem", code="pooler_error", cluster="mended"}', values: '1+0x9 stale'}
     promql_expr_test:
       - expr: count by (alertname, cluster) (ALERTS{alertname=~"PrimacyPooler.*", alertstate="firing"})
         eval_time: 12m
@@ -43,12 +40,8 @@ tests:
           - {labels: '{alertname="PrimacyPoolerInTrouble", cluster="broken"}', value: 1}
   - interval: 1m
     input_series:
-      - {series: 'primacy_cluster_backup_verify_failed{cluster="good"}', values: '0+0x10'}
-      - {series: 'primacy_cluster_backup_verify_overdue{cluster="good"}', values: '0+0x10'}
-      - {series: 'primacy_cluster_backup_verify_failed{cluster="failed"}', values: '1+0x10'}
-      - {series: 'primacy_cluster_backup_verify_overdue{cluster="failed"}', values: '0+0x10'}
-      - {series: 'primacy_cluster_backup_verify_failed{cluster="overdue"}', values: '0+0x10'}
-      - {series: 'primacy_cluster_backup_verify_overdue{cluster="overdue"}', values: '1+0x10'}
+      - {series: 'primacy_diagnostic{severity="problem", code="backup_verify_failed", cluster="failed"}', values: '1+0x10'}
+      - {series: 'primacy_diagnostic{severity="problem", code="backup_verify_overdue", cluster="overdue"}', values: '1+0x10'}
     promql_expr_test:
       - expr: count by (cluster) (ALERTS{alertname="PrimacyBackupNotVerified", alertstate="firing"})
         eval_time: 8m

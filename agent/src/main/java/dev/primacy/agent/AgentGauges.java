@@ -13,7 +13,6 @@ import dev.primacy.core.wal.Position;
 import dev.primacy.metrics.AgentMetric;
 import dev.primacy.metrics.GaugeReadings;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -67,16 +66,13 @@ final class AgentGauges implements Consumer<GaugeReadings> {
     LocalFacts facts = latest.report().facts();
     page.set(AgentMetric.SERVER_STATE, true, AgentPages.stateName(facts.server()));
     ServerDetails details = latest.details();
-    setProblems(page, details);
+
     setGauges(page, details.getArchiver());
     boolean commandFailed =
         details.getFindingsList().stream()
             .anyMatch(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_ROLE_CHANGE_FAILED);
     page.set(AgentMetric.ROLE_CHANGE_FAILED, commandFailed);
     page.set(AgentMetric.TROUBLE, commandFailed || facts.trouble().isPresent());
-    details.getFindingsList().stream()
-        .filter(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_UNPROTECTED_WRITER)
-        .forEach(f -> page.set(AgentMetric.UNPROTECTED_WRITER, true, f.getName(), f.getOther()));
     if (!details.getServerVersion().isEmpty()) {
       page.set(AgentMetric.POSTGRES_VERSION, true, details.getServerVersion());
     }
@@ -84,6 +80,7 @@ final class AgentGauges implements Consumer<GaugeReadings> {
       page.set(AgentMetric.DISK_FREE, disk.getFreeBytes(), disk.getContent(), disk.getPath());
       page.set(AgentMetric.DISK_SIZE, disk.getTotalBytes(), disk.getContent(), disk.getPath());
     }
+
     for (SlotWal slot : details.getSlotsList()) {
       page.set(AgentMetric.SLOT_KEPT, slot.getKeptBytes(), slot.getName());
       page.set(AgentMetric.SLOT_LOST, slot.getLost(), slot.getName());
@@ -134,14 +131,6 @@ final class AgentGauges implements Consumer<GaugeReadings> {
     if (archiver.hasFetchedMillisAgo()) {
       page.set(AgentMetric.ARCHIVE_FETCH_AGE, archiver.getFetchedMillisAgo() / MILLIS);
     }
-  }
-
-  private static void setProblems(GaugeReadings page, ServerDetails details) {
-    details.getFindingsList().stream()
-        .filter(finding -> !finding.getWarning())
-        .map(finding -> finding.getKind().name().replace("SERVER_FINDING_KIND_", ""))
-        .distinct()
-        .forEach(kind -> page.set(AgentMetric.PROBLEM, true, kind.toLowerCase(Locale.ROOT)));
   }
 
   private static double since(long nanos) {

@@ -7,7 +7,6 @@ import dev.primacy.agent.health.AgentPages;
 import dev.primacy.agent.health.HealthChecks;
 import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.ServerDetails;
-import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.MemoryBuilder;
@@ -53,17 +52,12 @@ final class AgentGaugesTest {
   }
 
   @Test
-  void eachKindOfProblemHasOneSeriesAndAWarningHasNone() throws Exception {
+  void exportsTheDelayOfTheArchiver() throws Exception {
     details.getArchiverBuilder().setOldestWaitingMillis(1_500);
-    details.addFindingsBuilder().setKind(ServerFindingKind.SERVER_FINDING_KIND_ARCHIVER_FAILS);
-    details.addFindings(details.getFindings(0));
-    details.addFindingsBuilder().setWarning(true);
+
     Page page = page(facts(new ObservedServer.Absent()));
 
     assertThat(page.value("primacy_agent_archive_delay_seconds", NODE)).isEqualTo(1.5);
-    assertThat(page.of("primacy_agent_problem"))
-        .containsExactly(
-            "primacy_agent_problem{cluster=\"orders\",kind=\"archiver_fails\",node=\"a\"}");
   }
 
   @Test

@@ -11,6 +11,7 @@ import dev.primacy.api.v1.AdoptionProto;
 import dev.primacy.api.v1.AgentProto;
 import dev.primacy.api.v1.BackupProto;
 import dev.primacy.api.v1.CertificateProto;
+import dev.primacy.api.v1.DiagnosticProto;
 import dev.primacy.api.v1.DomainProto;
 import dev.primacy.api.v1.InspectionProto;
 import dev.primacy.api.v1.ManagerProto;
@@ -41,6 +42,7 @@ class WireCompatibilityTest {
 
   static List<FileDescriptor> files() {
     return List.of(
+        DiagnosticProto.getDescriptor(),
         DomainProto.getDescriptor(),
         TopologyProto.getDescriptor(),
         AdoptionProto.getDescriptor(),

@@ -74,7 +74,7 @@ final class CommandFactoryTest {
       yesterday.getManagersBuilder(1).setAddress(manager.address());
       restarted.reportStatus(yesterday.build());
       assertThat(run("status", "--managers", restarted.address())).isZero();
-      assertThat(out()).startsWith("orders  epoch 2  steady");
+      assertThat(out()).startsWith("orders  epoch 2  needs attention");
     }
   }
 
@@ -84,14 +84,32 @@ final class CommandFactoryTest {
     reported.getManagersBuilder(1).setAddress("127.0.0.1:1");
     manager.reportStatus(reported.build());
     assertThat(run("status")).isZero();
-    assertThat(out()).startsWith("orders  epoch 2  steady");
+    assertThat(out()).startsWith("orders  epoch 2  needs attention");
   }
 
   @Test
   void statusPrintsDataOnStandardOutputAndNothingElse() {
     assertThat(run("status")).isZero();
-    assertThat(out()).startsWith("orders  epoch 2  steady  primary n2\n").isASCII();
+    assertThat(out()).startsWith("orders  epoch 2  needs attention  primary n2\n").isASCII();
     assertThat(err()).isEmpty();
+  }
+
+  @Test
+  void checkGivesScriptsTheCodesAndTheSameExitCode() {
+    assertThat(run("check", "--quiet", "--output", "json")).isOne();
+    assertThat(out())
+        .contains("\"passed\": false", "\"code\": \"node_error\"", "\"nodes\": [\"n3\"]")
+        .doesNotContain("SEVERITY_OK");
+  }
+
+  @Test
+  void statusInspectsOnlyBeforeItSaysSteady() {
+    assertThat(run("status")).isZero();
+    assertThat(manager.lastRequest()).doesNotContain("inspect");
+    manager.reportStatus(Answers.withManager(Answers.cluster().toBuilder().removeNodes(2).build()));
+    assertThat(run("status")).isZero();
+    assertThat(out()).contains("steady");
+    assertThat(manager.lastRequest()).contains("inspect: true");
   }
 
   @Test

@@ -1,11 +1,14 @@
 package dev.primacy.cli;
 
+import static dev.primacy.manager.diagnostics.DiagnosticCode.BACKUP_RUNNING;
+
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.Choice;
 import dev.primacy.api.v1.CreateClusterRequest;
 import dev.primacy.api.v1.CreateClusterResponse;
 import dev.primacy.api.v1.DeleteClusterRequest;
 import dev.primacy.api.v1.DeleteClusterResponse;
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ExplainRequest;
 import dev.primacy.api.v1.ExplainResponse;
 import dev.primacy.api.v1.FailoverCheck;
@@ -25,8 +28,6 @@ import dev.primacy.api.v1.OperatorServiceGrpc;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.PhaseTime;
 import dev.primacy.api.v1.Position;
-import dev.primacy.api.v1.PreflightWarning;
-import dev.primacy.api.v1.PreflightWarningKind;
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
 import dev.primacy.api.v1.RestartServerRequest;
@@ -47,6 +48,7 @@ import dev.primacy.api.v1.UnprovenRule;
 import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
 import dev.primacy.cli.output.Answers;
+import dev.primacy.manager.diagnostics.Diagnostics;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
@@ -78,7 +80,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   private volatile boolean isUnseen;
   private volatile boolean needsOperator;
   private volatile String obstacle = "";
-  private volatile List<PreflightWarning> warnings = List.of();
+  private volatile List<Diagnostic> warnings = List.of();
   private volatile Outcome outcome = Outcome.OUTCOME_CONFIRMED;
   private final FakeRecovery recovery = new FakeRecovery(this::reportStatus);
   private final AtomicInteger acceptedRequests = new AtomicInteger();
@@ -140,12 +142,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
 
   /** From now on a switchover costs something. */
   public void warn(String found) {
-    warnings =
-        List.of(
-            PreflightWarning.newBuilder()
-                .setKind(PreflightWarningKind.PREFLIGHT_WARNING_KIND_BACKUP_RUNNING)
-                .setFound(found)
-                .build());
+    warnings = List.of(BACKUP_RUNNING.create(found, ""));
   }
 
   /** From now on every proof can be had. */
@@ -195,7 +192,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
 
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
-    answer(request, observer, status);
+    answer(request, observer, Diagnostics.addTo(status, 0));
   }
 
   @Override

@@ -4,11 +4,11 @@ import dev.primacy.core.events.ClusterEvents;
 import dev.primacy.core.events.LogLine;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.view.ClusterView;
-import dev.primacy.core.view.NoActionReason;
 import dev.primacy.manager.control.ControlLoop;
+import dev.primacy.manager.diagnostics.NoActionText;
+import dev.primacy.wire.ApiEnums;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -19,17 +19,18 @@ final class ClusterEventLog {
   private static final Logger LOGGER = LoggerFactory.getLogger(ClusterEventLog.class);
 
   private final Map<ClusterId, ClusterEvents> clusters = new HashMap<>();
-  private final Function<NoActionReason, String> reasons;
-
-  ClusterEventLog(Function<NoActionReason, String> reasons) {
-    this.reasons = reasons;
-  }
 
   void published(ControlLoop.Snapshot snapshot) {
     ClusterView view = snapshot.view();
     clusters
         .computeIfAbsent(
-            view.state().id(), id -> new ClusterEvents(reasons, line -> log(id, line), view.now()))
+            view.state().id(),
+            id ->
+                new ClusterEvents(
+                    reason ->
+                        NoActionText.describe(ApiEnums.NO_ACTION_REASON.write(reason), id.name()),
+                    line -> log(id, line),
+                    view.now()))
         .see(view, snapshot.waiting());
   }
 

@@ -2,14 +2,12 @@ package dev.primacy.manager;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.primacy.api.v1.AuditServiceGrpc;
-import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.time.MonoTime;
-import dev.primacy.core.view.NoActionReason;
 import dev.primacy.manager.agents.AgentStreams;
 import dev.primacy.manager.agents.PoolerStreams;
 import dev.primacy.manager.config.ManagerSettings;
@@ -23,10 +21,10 @@ import dev.primacy.manager.group.GroupJoiner;
 import dev.primacy.manager.group.LeaveGroupHandler;
 import dev.primacy.manager.group.MembershipWatch;
 import dev.primacy.manager.group.PeerService;
+import dev.primacy.manager.metrics.DiagnosticGauges;
 import dev.primacy.manager.metrics.InstrumentedReplicatedLog;
 import dev.primacy.manager.metrics.ManagerGauges;
 import dev.primacy.manager.metrics.OperationCounts;
-import dev.primacy.manager.operator.ClusterSummaries;
 import dev.primacy.manager.operator.RequestRoutes;
 import dev.primacy.manager.operator.StatusQueries;
 import dev.primacy.manager.pause.PauseExpiry;
@@ -45,6 +43,7 @@ import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.monitor.Prober;
 import dev.primacy.os.WallClock;
+import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.RevokedCertificates;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.BindableService;
@@ -57,7 +56,6 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /** A running manager, with its log, control loop, services and HTTP pages. */
 public final class Manager implements AutoCloseable {
@@ -87,15 +85,11 @@ public final class Manager implements AutoCloseable {
   public record End(String reason, boolean startsAgain) {}
 
   private Manager(
-      ManagerSettings settings,
-      PeerManagers peers,
-      JoinedGroup member,
-      Runnable onIteration,
-      Function<StatusResponse, List<String>> problems,
-      ClusterEventLog events)
+      ManagerSettings settings, PeerManagers peers, JoinedGroup member, Runnable onIteration)
       throws IOException {
     this.peers = peers;
     peers.follow(member);
+    ClusterEventLog events = new ClusterEventLog();
     Clock audit = WallClock.clock();
     Metrics metrics = Metrics.ofManager(settings.id().name());
     log = new InstrumentedReplicatedLog<>(member.log(), metrics);
@@ -132,15 +126,7 @@ public final class Manager implements AutoCloseable {
     poolers = new PoolerStreams(loop::snapshots, log::status, this::post);
     ReplicatedClusters clusters = new ReplicatedClusters(log, loop::snapshots, peers::ping);
     StatusQueries questions =
-        new StatusQueries(
-            settings,
-            log,
-            clusters,
-            peers,
-            agents,
-            poolers,
-            fenceTests,
-            new ClusterSummaries(problems));
+        new StatusQueries(settings, log, clusters, peers, agents, poolers, fenceTests);
     LeaveGroupHandler leaveGroup =
         new LeaveGroupHandler(
             settings, member, peers, reason -> ended.complete(new End(reason, true)));
@@ -172,6 +158,9 @@ public final class Manager implements AutoCloseable {
     metrics.gauges(
         new ManagerGauges(log::status, loop::snapshots, agents::details, Manager::now)
             .andThen(page -> page.set(ManagerMetric.SUBSCRIBERS, topology.subscribers()))
+            .andThen(
+                new DiagnosticGauges(
+                    log::status, () -> questions.status("", CertificateLimits.NONE)))
             .andThen(poolers::addGauges)
             .andThen(page -> addCertificateGauge(page, settings)));
     http =
@@ -180,7 +169,7 @@ public final class Manager implements AutoCloseable {
             settings.tls(),
             log::status,
             metrics,
-            (exchange, limits) -> StatusPage.of(questions, problems, limits).handle(exchange));
+            (exchange, limits) -> StatusPage.of(questions, limits).handle(exchange));
     pauseExpiry = new PauseExpiry(clusters, log::status, history::add);
     placement = new LeadershipMover(settings.id(), log, loop::snapshots, Manager::now);
     membership =
@@ -193,16 +182,9 @@ public final class Manager implements AutoCloseable {
    *
    * @param onIteration called several times a second while the manager serves, even if it only
    *     waits for a group
-   * @param problems says in words what is wrong, for the status page
-   * @param reasons says in words why the leader does nothing, for the log
    * @throws IOException if a port or the directory cannot be used, with the reason and the fix
    */
-  public static Manager start(
-      ManagerSettings settings,
-      Runnable onIteration,
-      Function<StatusResponse, List<String>> problems,
-      Function<NoActionReason, String> reasons)
-      throws IOException {
+  public static Manager start(ManagerSettings settings, Runnable onIteration) throws IOException {
     RevocationFile revocations =
         RevocationFile.load(
             settings.dataDir(),
@@ -211,8 +193,7 @@ public final class Manager implements AutoCloseable {
     try {
       JoinedGroup member = GroupJoiner.await(settings, peers, onIteration);
       member.log().addListener(revocations);
-      Manager manager =
-          new Manager(settings, peers, member, onIteration, problems, new ClusterEventLog(reasons));
+      Manager manager = new Manager(settings, peers, member, onIteration);
       manager.run();
       return manager;
     } catch (IOException | RuntimeException e) {

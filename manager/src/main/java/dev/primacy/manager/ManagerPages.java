@@ -69,7 +69,7 @@ final class ManagerPages {
   private static MetricsPage metrics(Metrics metrics, CertificateLimits limits) {
     return limits.reachesAllClusters()
         ? new MetricsPage(metrics)
-        : new MetricsPage(metrics, limits::reaches);
+        : new MetricsPage(metrics, cluster -> cluster.isEmpty() || limits.reaches(cluster));
   }
 
   private static void answer(HttpExchange exchange, LogStatus log) throws IOException {

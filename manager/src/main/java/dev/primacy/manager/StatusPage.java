@@ -1,6 +1,5 @@
 package dev.primacy.manager;
 
-import com.google.gson.Gson;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -12,13 +11,13 @@ import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Names;
+import dev.primacy.manager.operator.ClusterSummaries;
 import dev.primacy.manager.operator.StatusQueries;
 import dev.primacy.manager.rpc.LimitedAnswers;
 import dev.primacy.tls.CertificateLimits;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -28,25 +27,19 @@ import org.jspecify.annotations.Nullable;
  *
  * @param statusOf gives the status of the managers and of the named cluster. If there is no such
  *     cluster, it gives the summaries of all, or the status of the only one
- * @param problems says in words what is wrong, and what to do
  */
 public record StatusPage(
-    Function<String, StatusResponse> statusOf,
-    Function<String, HistoryResponse> historyOf,
-    Function<StatusResponse, List<String>> problems)
+    Function<String, StatusResponse> statusOf, Function<String, HistoryResponse> historyOf)
     implements HttpHandler {
 
   private static final int OK = 200;
   private static final int NOT_FOUND = 404;
   private static final int NO_BODY = -1;
-  private static final Gson GSON = new Gson();
+
   private static final JsonFormat.Printer PRINTER =
       JsonFormat.printer().preservingProtoFieldNames().alwaysPrintFieldsWithNoPresence();
 
-  static StatusPage of(
-      StatusQueries queries,
-      Function<StatusResponse, List<String>> problems,
-      CertificateLimits limits) {
+  static StatusPage of(StatusQueries queries, CertificateLimits limits) {
     return new StatusPage(
         name -> {
           boolean isKnown =
@@ -54,10 +47,9 @@ public record StatusPage(
                   && limits.reaches(name)
                   && queries.clusters().snapshots().containsKey(new ClusterId(name));
           StatusResponse status = queries.status(isKnown ? name : "", limits);
-          return queries.summaries().of(new LimitedAnswers(limits).of(status));
+          return ClusterSummaries.summarize(new LimitedAnswers(limits).of(status));
         },
-        queries::history,
-        problems);
+        queries::history);
   }
 
   @Override
@@ -87,7 +79,7 @@ public record StatusPage(
     }
     JsonObject state = new JsonObject();
     state.add("status", JsonParser.parseString(PRINTER.print(status)));
-    state.add("problems", GSON.toJsonTree(problems.apply(status)));
+
     state.add("operations", operations);
     return state.toString().getBytes(StandardCharsets.UTF_8);
   }

@@ -108,12 +108,6 @@ public enum AgentMetric implements Metric {
       "primacy_agent_archive_fetch_age_seconds",
       GAUGE,
       "The time since the agent last fetched an archived file as a test; no series before that."),
-  PROBLEM(
-      "primacy_agent_problem",
-      GAUGE,
-      "1 for each kind of finding of this agent that makes `check` fail, such as archiver_fails or"
-          + " restart_pending; no series otherwise.",
-      "kind"),
   CERTIFICATE(
       "primacy_agent_certificate_remaining_seconds",
       GAUGE,
@@ -169,12 +163,6 @@ public enum AgentMetric implements Metric {
       GAUGE,
       "1 while `status` shows a problem of this node, for example a failed action, until one"
           + " succeeds; 0 otherwise."),
-  UNPROTECTED_WRITER(
-      "primacy_agent_unprotected_writer",
-      GAUGE,
-      "1 for each subscription, role or database whose commits do not wait for the synchronous standbys.",
-      "writer",
-      "remedy"),
   ROLE_CHANGE_FAILED(
       "primacy_agent_on_role_change_failed",
       GAUGE,

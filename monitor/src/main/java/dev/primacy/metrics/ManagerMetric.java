@@ -148,6 +148,15 @@ public enum ManagerMetric implements Metric {
           + " commit that its standbys acknowledged.",
       "cluster",
       "verdict"),
+  DIAGNOSTIC(
+      "primacy_diagnostic",
+      GAUGE,
+      LEADING_MANAGER,
+      "1 for each problem and each warning that `status` shows; otherwise absent.",
+      "cluster",
+      "node",
+      "code",
+      "severity"),
   CLUSTER_EPOCH(
       "primacy_cluster_epoch",
       GAUGE,
@@ -231,18 +240,6 @@ public enum ManagerMetric implements Metric {
       LEADING_MANAGER,
       "The time since `primacy backup verify` last succeeded. Absent if it never has.",
       "cluster"),
-  CLUSTER_BACKUP_VERIFY_FAILED(
-      "primacy_cluster_backup_verify_failed",
-      GAUGE,
-      LEADING_MANAGER,
-      "1 if the last verification of a backup has failed.",
-      "cluster"),
-  CLUSTER_BACKUP_VERIFY_OVERDUE(
-      "primacy_cluster_backup_verify_overdue",
-      GAUGE,
-      LEADING_MANAGER,
-      "1 if no verification has succeeded within `backup.max_verify_age`.",
-      "cluster"),
   PAUSE_START(
       "primacy_pause_start_timestamp_seconds",
       GAUGE,
@@ -304,13 +301,6 @@ public enum ManagerMetric implements Metric {
       "1 while commits may be acknowledged by fewer standbys than the policy requires; 0"
           + " otherwise.",
       "cluster"),
-  CLUSTER_ZONE_PROMISE_BROKEN(
-      "primacy_cluster_zone_promise_broken",
-      GAUGE,
-      LEADING_MANAGER,
-      "1 while commits may be acknowledged within the primary's zone, although"
-          + " `synchronous.other_zone` is set; 0 otherwise.",
-      "cluster"),
   CLUSTER_LAST_CONFIRMED(
       "primacy_cluster_last_confirmed_timestamp_seconds",
       GAUGE,
@@ -342,13 +332,6 @@ public enum ManagerMetric implements Metric {
       LEADING_MANAGER,
       "1 from the order to rebuild a standby's data until the standby may stream again; 0"
           + " otherwise.",
-      "cluster",
-      "node"),
-  NODE_ARCHIVER_OFF(
-      "primacy_node_archiver_off",
-      GAUGE,
-      LEADING_MANAGER,
-      "1 if the node is or may become primary and is not set up to archive WAL, although another node is; 0 otherwise.",
       "cluster",
       "node"),
   NODE_LAG_BYTES(

@@ -39,12 +39,12 @@ public final class ActivityInspector {
       """;
 
   // A copy of a slot is of no use yet if the server lacks its WAL, as after a clone.
-  // A logical slot that is left on a former primary is no copy.
+  // Logical slots need other remedies, and the agent has findings of its own for them.
   private static final String SLOTS =
       """
       select slot_name from pg_replication_slots s
       where not temporary and slot_name !~ '^primacy_' and wal_status is distinct from 'lost'
-        and (slot_type = 'physical' or not pg_is_in_recovery() or to_jsonb(s) ->> 'failover' = 'true')
+        and slot_type = 'physical'
         and (restart_lsn is null or restart_lsn - '0/0' >= (
           select min((substr(name, 9, 8) || '/0')::pg_lsn - '0/0' + ('x' || substr(name, 17))::bit(32)::bigint * size)
           from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$'))

@@ -92,7 +92,7 @@ class CatalogueTest {
     return matchers == null
         ? List.of()
         : Stream.of(matchers.split(","))
-            .map(matcher -> matcher.replaceAll("[=!~].*", ""))
+            .map(matcher -> matcher.replaceAll("[=!~].*", "").strip())
             .filter(label -> !metric.labels().contains(label))
             .map(label -> metric.series() + " has no label " + label)
             .toList();

@@ -77,7 +77,7 @@ class ActivityInspectorIT {
   }
 
   @Test
-  void preparedTransactionsAndSlotsAreCounted() throws Exception {
+  void preparedTransactionsAndPhysicalSlotsAreCounted() throws Exception {
     a.stopCleanly();
     a.parameter("max_prepared_transactions", "5");
     a.parameter("wal_level", "logical");
@@ -91,7 +91,7 @@ class ActivityInspectorIT {
     }
     ServerActivity found = inspect(a);
     assertThat(found.getPreparedTransactions()).isEqualTo(1);
-    assertThat(found.getReplicationSlotsList()).containsExactly("backup", "cdc");
+    assertThat(found.getReplicationSlotsList()).containsExactly("backup");
   }
 
   private void startAsPrimary() throws Exception {

@@ -12,9 +12,8 @@ import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.command.Seconds;
-import dev.primacy.cli.output.ObservedText;
-import dev.primacy.cli.output.PauseText;
 import dev.primacy.core.units.Units;
+import dev.primacy.manager.diagnostics.PauseDiagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -103,7 +102,7 @@ public final class PauseCommand extends FormattedCommand {
             .build();
     AwaitedStatus status = new AwaitedStatus(managers, name, Duration.ofSeconds(wait));
     ClusterStatus before = status.now();
-    ObservedText.requireManaged(before);
+    ManagedClusterCheck.requireManaged(before);
     if (!isReady(before)) {
       context.say("waiting for up to %d s until the running operation has ended".formatted(wait));
       before = status.until(this::isReady);
@@ -114,7 +113,7 @@ public final class PauseCommand extends FormattedCommand {
     }
     PauseResponse answer = managers.change(o -> o.pause(request));
     ClusterStatus after = awaitAgents(status, answer.getPause());
-    print(answer, () -> PauseText.of(name, answer.getPause()));
+    print(answer, () -> PauseDiagnostics.describe(name, answer.getPause()));
     if (answer.getLowersDurability()) {
       context.say(
           "warning: commits now wait for fewer standbys, as synchronous.fallback allows"
@@ -130,7 +129,7 @@ public final class PauseCommand extends FormattedCommand {
   }
 
   private boolean isReady(ClusterStatus status) {
-    return now || PauseText.isPaused(status) || status.getPhase() == Phase.PHASE_STEADY;
+    return now || PauseDiagnostics.isPaused(status) || status.getPhase() == Phase.PHASE_STEADY;
   }
 
   private void movePrimaryAway(AwaitedStatus status, String primary) {
@@ -161,8 +160,8 @@ public final class PauseCommand extends FormattedCommand {
 
   private static ClusterStatus awaitAgents(AwaitedStatus status, Pause pause) {
     ClusterStatus last =
-        status.until(
-            s -> s.getPausesList().contains(pause) && PauseText.unconfirmed(s, pause).isEmpty());
+        status.until(s ->
+            s.getPausesList().contains(pause) && PauseDiagnostics.unconfirmed(s, pause).isEmpty());
     if (last.getPausesList().stream().noneMatch(p -> p.getNode().equals(pause.getNode()))) {
       throw new CommandFailure(
           Exit.FAILED, "the pause has ended already; to see why: primacy history");
@@ -171,18 +170,18 @@ public final class PauseCommand extends FormattedCommand {
       throw new CommandFailure(
           Exit.STILL_RUNNING,
           "do not stop %s yet: commits still need it, so its pause begins only when another standby has caught up. To cancel it: %s"
-              .formatted(pause.getNode(), PauseText.resume(status.cluster(), pause)));
+              .formatted(pause.getNode(), PauseDiagnostics.resume(status.cluster(), pause)));
     }
     for (NodeStatus busy : last.getNodesList()) {
       String change = busy.getDetails().getUnfinishedChange();
-      if (!change.isEmpty() && PauseText.unconfirmed(last, pause).contains(busy.getName())) {
+      if (!change.isEmpty() && PauseDiagnostics.unconfirmed(last, pause).contains(busy.getName())) {
         throw new CommandFailure(
             Exit.STILL_RUNNING,
             "the pause is recorded, but do not work on %s yet: its agent still %s. It begins no other change; to wait longer, repeat the command"
                 .formatted(busy.getName(), change));
       }
     }
-    List<String> missing = PauseText.unconfirmed(last, pause);
+    List<String> missing = PauseDiagnostics.unconfirmed(last, pause);
     if (!missing.isEmpty()) {
       throw new CommandFailure(
           Exit.STILL_RUNNING,

@@ -9,7 +9,6 @@ import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.command.Seconds;
-import dev.primacy.cli.output.ObservedText;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
 import java.util.List;
@@ -52,7 +51,7 @@ public final class ReinitCommand extends FormattedCommand {
             .setCluster(target.clusterFrom(managers))
             .setNode(node)
             .build();
-    ObservedText.requireManaged(
+    ManagedClusterCheck.requireManaged(
         new AwaitedStatus(managers, request.getCluster(), Duration.ZERO).now());
     RebuildFollower rebuild = new RebuildFollower(managers, request.getCluster(), node, context);
     var _ = rebuild.status(); // refuses a wrong name before the question

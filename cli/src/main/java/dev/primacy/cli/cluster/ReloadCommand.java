@@ -5,16 +5,15 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_HOST_FILE
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREADABLE_RULE;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREADABLE_SETTING;
 
-import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeReload;
-import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.ReloadRequest;
 import dev.primacy.api.v1.ReloadResponse;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
-import dev.primacy.cli.output.ServerFindingText;
+import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.ServerDiagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -56,9 +55,7 @@ public final class ReloadCommand extends FormattedCommand {
     ReloadResponse answer =
         managers.change(
             o -> o.reload(ReloadRequest.newBuilder().setCluster(name).setNode(node).build()));
-    print(
-        answer,
-        () -> answer.getNodesList().stream().flatMap(result -> lines(name, result)).toList());
+    print(answer, () -> answer.getNodesList().stream().flatMap(ReloadCommand::lines).toList());
     List<String> failed =
         answer.getNodesList().stream()
             .filter(ReloadCommand::hasFailed)
@@ -74,24 +71,17 @@ public final class ReloadCommand extends FormattedCommand {
 
   private static boolean hasFailed(NodeReload result) {
     return !result.getProblem().isEmpty()
-        || result.getFindingsList().stream().anyMatch(f -> MISTAKES.contains(f.getKind()));
+        || result.getDiagnosticsList().stream()
+            .anyMatch(each -> ServerDiagnostics.hasKind(each, MISTAKES));
   }
 
-  private static Stream<String> lines(String cluster, NodeReload result) {
-    boolean isRefused =
-        result.getFindingsList().stream()
-            .anyMatch(f -> f.getCause().startsWith("nothing of it applies"));
-    String mistakes = isRefused ? "primacy.yaml was not reloaded" : "reloaded, with mistakes";
+  private static Stream<String> lines(NodeReload result) {
     String outcome =
         result.getProblem().isEmpty()
-            ? (hasFailed(result) ? mistakes : "reloaded")
+            ? (hasFailed(result) ? "some changes do not apply" : "reloaded")
             : "not reloaded: " + result.getProblem();
     return Stream.concat(
         Stream.of(result.getNode() + ": " + outcome),
-        ServerFindingText.of(
-            ClusterStatus.newBuilder().setName(cluster).build(),
-            NodeStatus.newBuilder().setName(result.getNode()).build(),
-            result.getFindingsList())
-            .stream());
+        result.getDiagnosticsList().stream().map(Diagnostics::describe));
   }
 }

@@ -18,10 +18,10 @@ import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.command.Seconds;
-import dev.primacy.cli.output.ObservedText;
-import dev.primacy.cli.output.PauseText;
-import dev.primacy.cli.output.ServerFindingText;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.PauseDiagnostics;
+import dev.primacy.manager.diagnostics.ServerDiagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -86,7 +86,7 @@ public final class RestartCommand extends RemoteCommand {
     String name = cluster.nameFrom(managers);
     StatusRequest request = StatusRequest.newBuilder().setCluster(name).build();
     ClusterStatus status = managers.leader(o -> o.status(request)).getClusters(0);
-    ObservedText.requireManaged(status);
+    ManagedClusterCheck.requireManaged(status);
     List<NodeStatus> nodes = inOrder(status);
     requireNoPause(status);
     nodes.forEach(next -> requireStartable(status, next));
@@ -120,15 +120,15 @@ public final class RestartCommand extends RemoteCommand {
             .formatted(String.join(", then ", steps), withPrimary ? primary : ""));
     restart(new NodeRestart(managers, name, wait, stays), steps);
     ClusterStatus after = managers.leader(o -> o.status(request)).getClusters(0);
-    after
-        .getNodesList()
-        .forEach(n ->
+    after.getNodesList().stream()
+        .flatMap(n ->
             findings(
-                    after,
-                    n,
-                    Set.of(
-                        SERVER_FINDING_KIND_RESTART_PENDING, SERVER_FINDING_KIND_RAISED_TO_START))
-                .forEach(context::say));
+                after,
+                n,
+                Set.of(SERVER_FINDING_KIND_RESTART_PENDING, SERVER_FINDING_KIND_RAISED_TO_START))
+                .stream())
+        .distinct()
+        .forEach(context::say);
   }
 
   private static boolean commitsNeed(ClusterStatus status, String standby) {
@@ -173,7 +173,7 @@ public final class RestartCommand extends RemoteCommand {
         throw new CommandFailure(
             Exit.FAILED,
             "nothing was restarted, because of a pause; first: "
-                + PauseText.resume(status.getName(), pause));
+                + PauseDiagnostics.resume(status.getName(), pause));
       }
     }
   }
@@ -204,12 +204,11 @@ public final class RestartCommand extends RemoteCommand {
 
   private static List<String> findings(
       ClusterStatus status, NodeStatus node, Set<ServerFindingKind> kinds) {
-    return ServerFindingText.of(
-        status,
-        node,
-        node.getDetails().getFindingsList().stream()
-            .filter(f -> kinds.contains(f.getKind()))
-            .toList());
+    return status.getDiagnosticsList().stream()
+        .filter(each ->
+            each.getNodesList().contains(node.getName()) && ServerDiagnostics.hasKind(each, kinds))
+        .map(Diagnostics::describe)
+        .toList();
   }
 
   /** Returns the nodes to restart, the primary last. */

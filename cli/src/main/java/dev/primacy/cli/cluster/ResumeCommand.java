@@ -10,7 +10,7 @@ import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.command.Seconds;
-import dev.primacy.cli.output.PauseText;
+import dev.primacy.manager.diagnostics.PauseDiagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -98,7 +98,9 @@ public final class ResumeCommand extends FormattedCommand {
     if (answer.getResumed()) {
       awaitAgents(new AwaitedStatus(managers, name, Duration.ofSeconds(wait)), answer);
     }
-    answer.getOtherPausesList().forEach(pause -> PauseText.of(name, pause).forEach(context::say));
+    answer
+        .getOtherPausesList()
+        .forEach(pause -> PauseDiagnostics.describe(name, pause).forEach(context::say));
   }
 
   private void awaitAgents(AwaitedStatus status, ResumeResponse answer) {
@@ -114,7 +116,7 @@ public final class ResumeCommand extends FormattedCommand {
                     .noneMatch(n -> n.getAgentPaused() && resumed.contains(n.getName()));
     Predicate<ClusterStatus> needsOperator =
         s ->
-            PauseText.isPaused(s)
+            PauseDiagnostics.isPaused(s)
                 || s.getWaiting() == NoActionReason.NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT;
     if (!works.test(status.until(works.or(needsOperator)))) {
       context.say("not all nodes are back in service yet; see: primacy status " + status.cluster());

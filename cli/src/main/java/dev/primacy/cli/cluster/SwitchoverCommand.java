@@ -13,7 +13,8 @@ import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.output.OperationProblemText;
-import dev.primacy.cli.output.WriteGapText;
+import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.WriteGapDiagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -124,7 +125,7 @@ public final class SwitchoverCommand extends FormattedCommand {
   }
 
   private void confirm(SwitchoverResponse plan) {
-    plan.getWarningsList().forEach(w -> context.say("warning: " + w.getFound()));
+    plan.getWarningsList().forEach(w -> context.say("warning: " + Diagnostics.describe(w)));
     ConfirmationPrompt.ask(
         context,
         yes,
@@ -132,7 +133,9 @@ public final class SwitchoverCommand extends FormattedCommand {
                 .formatted(
                     plan.getFrom(),
                     plan.getTo(),
-                    plan.hasWriteGap() ? WriteGapText.time(plan.getWriteGap()) : "an unknown time")
+                    plan.hasWriteGap()
+                        ? WriteGapDiagnostics.time(plan.getWriteGap())
+                        : "an unknown time")
             + " cancelled.");
   }
 
@@ -218,7 +221,8 @@ public final class SwitchoverCommand extends FormattedCommand {
             plan.getFindingsList().stream()
                 .map(f -> "%s  %s".formatted(f.getPassed() ? "ok" : "NO", f.getFound())),
             Stream.concat(
-                writeGap(plan), plan.getWarningsList().stream().map(w -> "!!  " + w.getFound())))
+                writeGap(plan),
+                plan.getWarningsList().stream().map(w -> "!!  " + Diagnostics.describe(w))))
         .toList();
   }
 
@@ -228,8 +232,8 @@ public final class SwitchoverCommand extends FormattedCommand {
         .map(gap ->
             "%s  writes would pause for %s%s"
                 .formatted(
-                    WriteGapText.isShort(gap) ? "ok" : "!!",
-                    WriteGapText.time(gap),
+                    WriteGapDiagnostics.isShort(gap) ? "ok" : "!!",
+                    WriteGapDiagnostics.time(gap),
                     gap.getSlowest().isEmpty()
                         ? ""
                         : ", until %s has caught up".formatted(gap.getSlowest())));

@@ -15,8 +15,9 @@ import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.command.Seconds;
-import dev.primacy.cli.output.BackupText;
 import dev.primacy.cli.output.Format;
+import dev.primacy.core.units.Amounts;
+import dev.primacy.manager.diagnostics.BackupDiagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -110,7 +111,7 @@ final class VerifyBackupCommand extends FormattedCommand {
                   latest.getMessage(),
                   latest.getOutput().isEmpty() ? "" : "; its last output: " + latest.getOutput()));
     }
-    print(latest, () -> BackupText.success(cluster, latest));
+    print(latest, () -> describeSuccess(cluster, latest));
   }
 
   private static void forget(Thread hook) {
@@ -215,5 +216,13 @@ final class VerifyBackupCommand extends FormattedCommand {
       print(latest, List::of);
     }
     return new CommandFailure(exit, message);
+  }
+
+  private static List<String> describeSuccess(String cluster, Verification run) {
+    return List.of(
+        "%s: a restore works; the copy on %s replayed the archive up to a new commit (transaction %d, WAL file %s)"
+            .formatted(cluster, run.getNode(), run.getTransaction(), run.getWalFile()),
+        "%s, %s in all; the copy is removed"
+            .formatted(BackupDiagnostics.describeTimes(run), Amounts.millis(run.getTotalMillis())));
   }
 }

@@ -3,12 +3,9 @@ package dev.primacy.cli.daemon;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.cli.logging.ProcessLog;
-import dev.primacy.cli.output.CheckText;
-import dev.primacy.cli.terminal.EnumText;
 import dev.primacy.manager.Manager;
 import dev.primacy.manager.config.BuildVersion;
 import dev.primacy.manager.config.ManagerSettings;
-import dev.primacy.wire.ApiEnums;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -52,12 +49,7 @@ public final class ManagerCommand implements Runnable {
     DaemonCommand.closeOnSignal(() -> close(running));
     Runnable onLoopPass = SystemdNotifier.ofProcess(1).loop(0);
     while (true) {
-      Manager manager =
-          Manager.start(
-              settings,
-              onLoopPass,
-              status -> CheckText.of(status).problems(),
-              reason -> EnumText.of(ApiEnums.NO_ACTION_REASON.write(reason)));
+      Manager manager = Manager.start(settings, onLoopPass);
       running.set(manager);
       logger.info(
           "manager {} (version {}) listens on {}",

@@ -8,18 +8,27 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREADABL
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.cli.command.AwaitedStatus;
-import dev.primacy.cli.output.ServerFindingText;
+import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.ServerDiagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 
 /** Waits until the nodes that answer have applied a version of the configuration, or refused it. */
 record AppliedVersion(ManagerClient managers, String cluster, long version) {
 
   private static final Duration LIMIT = Duration.ofSeconds(20);
   private static final long SILENT_MILLIS = 3000;
+  private static final Set<ServerFindingKind> NOT_APPLIED =
+      Set.of(
+          SERVER_FINDING_KIND_CONFIGURATION_REFUSED,
+          SERVER_FINDING_KIND_CONFIGURATION_BEHIND,
+          SERVER_FINDING_KIND_UNREADABLE_SETTING,
+          SERVER_FINDING_KIND_UNREADABLE_RULE);
 
   /** Returns a line for each node that does not use the version, unless a note says it is away. */
   List<String> await(List<String> notes) {
@@ -27,26 +36,19 @@ record AppliedVersion(ManagerClient managers, String cluster, long version) {
       ClusterStatus status =
           new AwaitedStatus(managers, cluster, LIMIT)
               .until(now -> now.getNodesList().stream().noneMatch(this::isExpected));
-      return status.getNodesList().stream()
-          .filter(node ->
-              notes.stream().noneMatch(n -> n.startsWith(node.getName() + " does not answer")))
-          .flatMap(node ->
-              ServerFindingText.of(
-                  status,
-                  node,
-                  node.getDetails().getFindingsList().stream()
-                      .filter(f ->
-                          isRefusal(f)
-                              || f.getKind() == SERVER_FINDING_KIND_CONFIGURATION_BEHIND
-                              || f.getKind() == SERVER_FINDING_KIND_UNREADABLE_SETTING
-                              || f.getKind() == SERVER_FINDING_KIND_UNREADABLE_RULE)
-                      .toList())
-                  .stream())
+      return status.getDiagnosticsList().stream()
+          .filter(each -> ServerDiagnostics.hasKind(each, NOT_APPLIED))
+          .filter(each -> !each.getNodesList().stream().allMatch(node -> isAway(node, notes)))
+          .map(Diagnostics::describe)
           .toList();
     } catch (CommandFailure e) {
       return List.of(
           "the change is made; to see which nodes have applied it: primacy status " + cluster);
     }
+  }
+
+  private static boolean isAway(String node, List<String> notes) {
+    return notes.stream().anyMatch(note -> note.startsWith(node + " does not answer"));
   }
 
   private boolean isExpected(NodeStatus node) {

@@ -1,7 +1,10 @@
 package dev.primacy.cli.inspect;
 
+import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_MISSING;
+
+import dev.primacy.api.v1.CheckResult;
 import dev.primacy.api.v1.ClusterStatus;
-import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
@@ -9,12 +12,19 @@ import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.command.Seconds;
-import dev.primacy.cli.output.CheckText;
+import dev.primacy.cli.output.DiagnosticText;
+import dev.primacy.cli.output.Format;
+import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.ServerDiagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -50,6 +60,14 @@ public final class CheckCommand implements Callable<Integer> {
   private boolean quiet;
 
   @Option(
+      names = {"-o", "--output"},
+      paramLabel = "FORMAT",
+      defaultValue = "table",
+      description =
+          "table for people; json or yaml for scripts, with the code of each line. Default: ${DEFAULT-VALUE}.")
+  private Format format = Format.TABLE;
+
+  @Option(
       names = "--poolers",
       paramLabel = "N",
       description = "It is a problem if fewer adapters of PgBouncer or HAProxy are connected.")
@@ -79,25 +97,37 @@ public final class CheckCommand implements Callable<Integer> {
   @Override
   public Integer call() {
 
-    CheckText text =
+    CheckResult result =
         waitSeconds == 0
             ? check()
             : new Poller(Duration.ofSeconds(waitSeconds), PAUSE)
                 .until(this::passedCheck)
                 .orElseGet(this::check);
-    text.lines(remote.style(), quiet).forEach(context.out()::println);
-    if (text.hasProblems() && !quiet) {
+    String text =
+        format.text(
+            result,
+            () ->
+                result.getDiagnosticsList().stream()
+                    .map(each -> DiagnosticText.formatForCheck(each, remote.style()))
+                    .toList());
+    if (!text.isEmpty()) {
+      context.out().println(text);
+    }
+    if (!result.getPassed() && !quiet) {
       context.say("problems were found; for the state of each node: primacy status");
     }
-    return text.hasProblems() ? Exit.FAILED.code() : Exit.DONE.code();
+    return result.getPassed() ? Exit.DONE.code() : Exit.FAILED.code();
   }
 
   /** Returns nothing while there is a problem, or while no manager answers. */
-  private Optional<CheckText> passedCheck() {
+  private Optional<CheckResult> passedCheck() {
     try {
-      CheckText text = check();
-      text.problems().stream().findFirst().ifPresent(this::sayWhy);
-      return text.hasProblems() ? Optional.empty() : Optional.of(text);
+      CheckResult result = check();
+      if (!result.getPassed()) {
+        Diagnostic first = result.getDiagnostics(0);
+        sayWhy(DiagnosticText.formatCluster(first) + Diagnostics.describe(first));
+      }
+      return Optional.of(result).filter(CheckResult::getPassed);
     } catch (CommandFailure e) {
       if (e.exit() == Exit.USAGE || e.exit() == Exit.CONFIGURATION) {
         throw e; // waiting does not mend it
@@ -115,7 +145,7 @@ public final class CheckCommand implements Callable<Integer> {
     hasSaidWhy = true;
   }
 
-  private CheckText check() {
+  private CheckResult check() {
     StatusRequest request =
         StatusRequest.newBuilder()
             .setCluster(cluster == null ? "" : cluster)
@@ -124,21 +154,31 @@ public final class CheckCommand implements Callable<Integer> {
     // A new client each time, because gRPC waits ever longer before it connects again.
     try (ManagerClient managers = remote.connect()) {
       StatusResponse status = managers.leader(operator -> operator.status(request));
-      return CheckText.of(allowsPendingRestart ? withoutPendingRestarts(status) : status, poolers);
+      return applyOptions(status);
     }
   }
 
-  private static StatusResponse withoutPendingRestarts(StatusResponse status) {
-    StatusResponse.Builder rest = status.toBuilder();
-    for (ClusterStatus.Builder each : rest.getClustersBuilderList()) {
-      for (NodeStatus.Builder node : each.getNodesBuilderList()) {
-        var others =
-            node.getDetails().getFindingsList().stream()
-                .filter(f -> f.getKind() != ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING)
-                .toList();
-        node.getDetailsBuilder().clearFindings().addAllFindings(others);
+  private CheckResult applyOptions(StatusResponse status) {
+    List<Diagnostic> found = new ArrayList<>(Diagnostics.listAll(status));
+    for (ClusterStatus each : status.getClustersList()) {
+      if (each.getPoolersCount() < poolers) {
+        Diagnostic missing =
+            POOLER_MISSING.create(
+                "%d of %d adapters are connected, so a pooler may not follow the primary"
+                    .formatted(each.getPoolersCount(), poolers),
+                "on its host, see: journalctl -u 'primacy-pooler@*'");
+        found.add(missing.toBuilder().setCluster(each.getName()).build());
       }
     }
-    return rest.build();
+    found.sort(Comparator.comparing(Diagnostic::getSeverity));
+    found.removeIf(each ->
+        allowsPendingRestart
+            && ServerDiagnostics.hasKind(
+                each, Set.of(ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING)));
+    found.removeIf(each -> quiet && !Diagnostics.isProblem(each));
+    return CheckResult.newBuilder()
+        .setPassed(found.stream().noneMatch(Diagnostics::isProblem))
+        .addAllDiagnostics(found)
+        .build();
   }
 }

@@ -7,7 +7,6 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
-import dev.primacy.cli.output.CheckText;
 import dev.primacy.manager.StatusPage;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
@@ -76,9 +75,8 @@ public final class PageCommand extends RemoteCommand {
     return new StatusPage(
         name -> statusOrAll(managers, name),
         name ->
-            managers.query(
-                operator -> operator.history(HistoryRequest.newBuilder().setCluster(name).build())),
-        status -> CheckText.of(status).problems());
+            managers.query(operator ->
+                operator.history(HistoryRequest.newBuilder().setCluster(name).build())));
   }
 
   private static StatusResponse statusOrAll(ManagerClient managers, String cluster) {

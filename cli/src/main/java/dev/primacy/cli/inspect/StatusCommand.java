@@ -7,6 +7,7 @@ import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.output.Format;
 import dev.primacy.cli.output.StatusText;
+import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -66,7 +67,21 @@ public final class StatusCommand extends FormattedCommand {
               Duration.ofSeconds(Math.max(1, interval)));
       return;
     }
-    StatusResponse status = managers.leader(operator -> operator.status(request));
+    StatusResponse status = fetch(managers, request);
     print(status, () -> StatusText.of(status, remote.style(), context.isTerminal()));
+  }
+
+  /**
+   * An inspection takes up to a second, so nobody waits for it in an outage. But without one, a
+   * cluster could look steady while {@code check} fails.
+   */
+  private StatusResponse fetch(ManagerClient managers, StatusRequest request) {
+    StatusResponse status = managers.leader(operator -> operator.status(request));
+    boolean looksSteady =
+        status.getClustersCount() == 1
+            && Diagnostics.listAll(status).stream().noneMatch(Diagnostics::isProblem);
+    return looksSteady && format == Format.TABLE
+        ? managers.leader(operator -> operator.status(request.toBuilder().setInspect(true).build()))
+        : status;
   }
 }

@@ -1,5 +1,7 @@
 package dev.primacy.cli.managers;
 
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_LEADER;
+
 import dev.primacy.api.v1.LeaveGroupRequest;
 import dev.primacy.api.v1.LeaveGroupResponse;
 import dev.primacy.api.v1.LostCluster;
@@ -11,9 +13,8 @@ import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.command.RemoteCommand;
-import dev.primacy.cli.output.ManagersText;
-import dev.primacy.cli.output.PauseText;
 import dev.primacy.cli.output.RecoveryText;
+import dev.primacy.manager.diagnostics.PauseDiagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -170,7 +171,7 @@ final class RecoverManagersCommand extends RemoteCommand {
   /** Whether the managers have a leader. While all of them restart, none of them answers. */
   private static boolean hasLeader(ManagerClient managers) {
     try {
-      return !ManagersText.lacksLeader(status(managers));
+      return !NO_LEADER.isIn(status(managers).getDiagnosticsList());
     } catch (CommandFailure e) {
       return false;
     }
@@ -239,7 +240,7 @@ final class RecoverManagersCommand extends RemoteCommand {
                 status(managers).getClustersList().stream()
                     .filter(c -> c.getName().equals(name))
                     .findFirst())
-            .filter(PauseText::isPaused)
+            .filter(PauseDiagnostics::isPaused)
             .isPresent();
     String next =
         isPaused

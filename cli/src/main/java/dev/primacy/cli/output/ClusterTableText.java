@@ -1,5 +1,7 @@
 package dev.primacy.cli.output;
 
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_LEADER;
+
 import dev.primacy.api.v1.ClusterSummary;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.StatusResponse;
@@ -34,8 +36,8 @@ final class ClusterTableText {
     lines.add(
         "%d clusters, %s with problems; to see one with its nodes: primacy status %s"
             .formatted(all.size(), troubled == 0 ? "none" : troubled, all.getFirst().getName()));
-    if (ManagersText.lacksLeader(status)) {
-      lines.add(style.paint(Tone.BAD, TakeoverText.IMPOSSIBLE + " in any cluster"));
+    if (NO_LEADER.isIn(status.getDiagnosticsList())) {
+      lines.add(style.paint(Tone.BAD, StatusText.NO_FAILOVER + " in any cluster"));
     }
     lines.add("");
     return lines;

@@ -1,12 +1,13 @@
 package dev.primacy.cli.output;
 
+import static dev.primacy.api.v1.Severity.SEVERITY_OK;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.api.v1.Choice;
-import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Completeness;
 import dev.primacy.api.v1.CompletenessKind;
 import dev.primacy.api.v1.Count;
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ExplainResponse;
 import dev.primacy.api.v1.FencingEvidence;
 import dev.primacy.api.v1.Observation;
@@ -23,6 +24,8 @@ import dev.primacy.cli.terminal.EnumText;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.NoActionText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -41,21 +44,17 @@ public final class ExplainText {
   }
 
   /**
-   * @param status says why each standby could not take over now
+   * @param status says what else is wrong now
    */
   public static List<String> of(
       ExplainResponse answer, StatusResponse status, TerminalCapabilities style) {
     ExplainText text = new ExplainText(style);
     text.lines.addAll(of(answer, style));
-    for (ClusterStatus cluster : status.getClustersList()) {
-      ObservedText.problems(cluster).forEach(line -> text.title("problem", line));
-      PauseText.of(cluster).forEach(line -> text.title("pause", line));
-      cluster.getNodesList().stream()
-          .flatMap(node -> TakeoverText.obstacle(cluster, node).stream())
-          .forEach(line -> text.title("standby", line));
-      cluster.getNodesList().stream()
-          .flatMap(node -> WriteGapText.replay(node).stream())
-          .forEach(line -> text.title("replay", line));
+    for (Diagnostic found : Diagnostics.listAll(status)) {
+      if (found.getSeverity() != SEVERITY_OK
+          && text.lines.stream().noneMatch(line -> line.contains(found.getMessage()))) {
+        text.title(EnumText.of(found.getSeverity()), Diagnostics.describe(found));
+      }
     }
     return List.copyOf(text.lines);
   }
@@ -68,7 +67,7 @@ public final class ExplainText {
       text.lines.add(answer.getCluster() + ": no change of primary is recorded");
     }
     text.addNow(answer);
-    answer.getFencesList().forEach(found -> text.title("fencing", found.getSentence()));
+    answer.getFencesList().forEach(found -> text.title("fencing", Diagnostics.describe(found)));
     return List.copyOf(text.lines);
   }
 
@@ -319,22 +318,12 @@ public final class ExplainText {
   }
 
   private void addNow(ExplainResponse answer) {
-    String waiting = EnumText.of(answer.getWaiting());
+    String waiting = NoActionText.describe(answer.getWaiting(), answer.getCluster());
     if (!waiting.isEmpty()) {
       title("now", waiting);
       answer.getEvidenceList().forEach(this::addEvidence);
     } else if (answer.getOperation().getOutcome() == Outcome.OUTCOME_CONFIRMED) {
       title("now", "nothing to do");
-    }
-    answer
-        .getNodeProblemsList()
-        .forEach(
-            found -> title("problem", "%s: %s".formatted(found.getNode(), found.getProblem())));
-    List<String> budget =
-        FailoverDelayText.of(answer.getCluster(), "the primary", answer.getFailoverBudget());
-    if (!budget.isEmpty()) {
-      title("failovers", budget.getFirst());
-      budget.stream().skip(1).forEach(line -> lines.add("    " + line));
     }
     if (answer.hasBestLeft()) {
       title("missing", "for a failover to the remaining node with the most data");

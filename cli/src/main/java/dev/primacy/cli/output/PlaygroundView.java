@@ -38,7 +38,7 @@ public record PlaygroundView(
     List<String> lines = new ArrayList<>();
     lines.add(style.paint(Tone.STRONG, "Primacy playground") + "   Ctrl-C stops it");
     lines.add(style.paint(Tone.FAINT, style.rule(WIDTH)));
-    status.getClustersList().forEach(cluster -> lines.addAll(StatusText.of(cluster, style)));
+    lines.addAll(StatusText.formatClusters(status, style));
     lines.add(title("managers", style) + managers(style));
     lines.add(title("writer", style) + writer(style));
     addEvents(lines, style, zone);

@@ -1,11 +1,21 @@
 package dev.primacy.cli.output;
 
+import static dev.primacy.api.v1.Severity.SEVERITY_OK;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.ARCHIVER_WORKS;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.BACKUP_VERIFICATION;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.COMMITS_WAIT;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_IMPOSSIBLE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_READY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_LEADER;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_PRIMARY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.OBSERVED_NODE_NOT_READY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLERS_READY;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Copying;
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.Durability;
-import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.RebuildReason;
@@ -19,24 +29,26 @@ import dev.primacy.cli.terminal.EnumText;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
+import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.ObservedClusterDiagnostics;
+import dev.primacy.manager.diagnostics.PauseDiagnostics;
 import dev.primacy.wire.ValueMapper;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** The output of the {@code status} command: each cluster with its nodes, then the managers. */
 public final class StatusText {
 
-  /** The reasons for which an operator may have to force a failover. */
-  private static final Set<NoActionReason> NEEDS_OPERATOR =
-      Set.of(
-          NoActionReason.NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT,
-          NoActionReason.NO_ACTION_REASON_OLD_PRIMARY_NOT_FENCED,
-          NoActionReason.NO_ACTION_REASON_CANDIDATES_INCOMPLETE,
-          NoActionReason.NO_ACTION_REASON_FENCE_COMMAND_FAILED,
-          NoActionReason.NO_ACTION_REASON_LOSS_BEYOND_ACCEPTED,
-          NoActionReason.NO_ACTION_REASON_ONLY_EXCLUDED_NODES_ARE_COMPLETE);
+  /** What is well is shown only if it has figures or names. */
+  private static final List<DiagnosticCode> SHOWN_BELOW =
+      List.of(ARCHIVER_WORKS, BACKUP_VERIFICATION, POOLERS_READY);
+
+  static final String NO_FAILOVER = "no failover possible";
+  private static final String WRITES_HANG = "commits wait";
 
   private static final String NEEDS_ATTENTION = "needs attention";
 
@@ -59,16 +71,14 @@ public final class StatusText {
     StatusText text = new StatusText(style);
     if (status.getSummariesCount() > 0) {
       text.lines.addAll(ClusterTableText.of(status, style, isForScreen));
-    } else if (status.getClustersCount() == 0 && !ManagersText.lacksLeader(status)) {
+    } else if (status.getClustersCount() == 0 && !NO_LEADER.isIn(status.getDiagnosticsList())) {
       text.lines.add("no cluster yet; to create one: primacy cluster create NAME");
       text.lines.add("");
     }
-    boolean managed = !ManagersText.lacksLeader(status);
-    status.getClustersList().forEach(cluster -> text.addCluster(cluster, managed));
-    text.lines.addAll(ManagersText.table(status, style));
-    text.lines.addAll(ManagersText.troubles(status, style));
-    CertificatesText.summary(status).ifPresent(text.lines::add);
-    CertificatesText.problems(status).forEach(line -> text.lines.add(style.paint(Tone.BAD, line)));
+    status
+        .getClustersList()
+        .forEach(cluster -> text.addCluster(cluster, status.getDiagnosticsList()));
+    text.lines.addAll(ManagersText.of(status, style));
     if (status.getInsecureNetwork()) {
       text.lines.add("");
       text.lines.add(
@@ -77,76 +87,42 @@ public final class StatusText {
     return List.copyOf(text.lines);
   }
 
-  /** Returns the part for one cluster. */
-  public static List<String> of(ClusterStatus cluster, TerminalCapabilities style) {
+  /** Returns the clusters without the managers. */
+  static List<String> formatClusters(StatusResponse status, TerminalCapabilities style) {
     StatusText text = new StatusText(style);
-    text.addCluster(cluster, true);
+    status
+        .getClustersList()
+        .forEach(cluster -> text.addCluster(cluster, status.getDiagnosticsList()));
     return List.copyOf(text.lines);
   }
 
-  /**
-   * @param managed whether the managers have a leader. Without one there is no failover, whatever
-   *     the cluster's phase says
-   */
-  private void addCluster(ClusterStatus cluster, boolean managed) {
-    lines.add(head(cluster, managed));
-    boolean isObserved = ObservedText.isObserved(cluster);
-    lines.add("  " + (isObserved ? ObservedText.summary(cluster) : durability(cluster)));
-    ControllerFaultText.of(cluster)
-        .ifPresent(line -> lines.add("  " + style.paint(Tone.BAD, style.plain(line))));
-    ObservedText.problems(cluster)
-        .forEach(line -> lines.add("  " + style.paint(Tone.BAD, style.plain(line))));
-    ObservedText.warnings(cluster)
-        .forEach(line -> lines.add("  " + style.paint(Tone.UNSETTLED, style.plain(line))));
-    notInForce(cluster).ifPresent(line -> lines.add("  " + style.paint(Tone.UNSETTLED, line)));
-    ZonesText.problems(cluster).forEach(line -> lines.add("  " + style.paint(Tone.BAD, line)));
-    PauseText.of(cluster)
-        .forEach(line -> lines.add("  " + style.paint(Tone.UNSETTLED, style.plain(line))));
-    if (cluster.hasCommitWait()) {
-      StalledCommitsText.of(cluster).forEach(line -> lines.add("  " + style.paint(Tone.BAD, line)));
+  private void addCluster(ClusterStatus cluster, List<Diagnostic> ofManagers) {
+    lines.add(head(cluster, ofManagers));
+    if (!ObservedClusterDiagnostics.isObserved(cluster)) {
+      lines.add("  " + durability(cluster));
     }
-    String waiting = EnumText.of(cluster.getWaiting());
-    if (!waiting.isEmpty() && !isObserved && !PauseText.isPaused(cluster)) {
-      lines.add("  " + style.paint(Tone.UNSETTLED, waiting));
-    }
-    if (managed && isSteady(cluster) && TakeoverText.isImpossible(cluster)) {
-      lines.add("  " + style.paint(Tone.BAD, TakeoverText.ofImpossible(cluster)));
-    }
-    if (managed && !WriteGapText.isShort(cluster.getWriteGap())) {
-      lines.add("  " + style.paint(Tone.UNSETTLED, WriteGapText.of(cluster)));
-    } else if (managed && TakeoverText.isAssured(cluster)) {
-      lines.add("  a failover would pause writes for " + WriteGapText.time(cluster.getWriteGap()));
-    }
-    WriteGapText.otherReplays(cluster)
-        .forEach(line -> lines.add("  " + style.paint(Tone.UNSETTLED, line)));
-    ArchiverText.of(cluster).forEach(line -> lines.add("  " + line));
-    if (NEEDS_OPERATOR.contains(cluster.getWaiting())) {
-      lines.add(
-          "  writes probably fail until this is solved; to see what is missing:"
-              + " primacy explain "
-              + cluster.getName());
-    }
-    FailoverDelayText.of(cluster.getName(), cluster.getPrimary(), cluster.getFailoverBudget())
-        .forEach(line -> lines.add("  " + style.paint(Tone.BAD, line)));
+    addDiagnostics(cluster, each -> each.getSeverity() != SEVERITY_OK && each.getNodesCount() == 0);
+    addDiagnostics(cluster, FAILOVER_READY::matches);
     if (cluster.getNodesCount() > 0) {
       Columns columns =
           new Columns(style, "  ")
               .head("NODE", "ADDRESS", "ROLE", "STATE", "TL", "LSN", "LAG", "TIME", "VERDICT");
       cluster.getNodesList().forEach(node -> columns.row(cells(cluster, node)));
       lines.addAll(columns.lines());
-      addTroubles(cluster);
+      cluster.getNodesList().forEach(this::addActivity);
     }
-    BackupText.summary(cluster).forEach(line -> lines.add("  " + style.plain(line)));
-    BackupText.warning(cluster).ifPresent(line -> lines.add("  " + line));
-    BackupText.problem(cluster)
-        .ifPresent(line -> lines.add("  " + style.paint(Tone.BAD, style.plain(line))));
-    PoolersText.summary(cluster).ifPresent(line -> lines.add("  " + line));
-    PoolersText.virtualIps(cluster).forEach(line -> lines.add("  " + line));
-    PoolersText.problems(cluster).forEach(line -> lines.add("  " + style.paint(Tone.BAD, line)));
+    addDiagnostics(cluster, each -> each.getSeverity() != SEVERITY_OK && each.getNodesCount() > 0);
+    SHOWN_BELOW.forEach(code -> addDiagnostics(cluster, code::matches));
     lines.add("");
   }
 
-  private String head(ClusterStatus cluster, boolean managed) {
+  private void addDiagnostics(ClusterStatus cluster, Predicate<Diagnostic> wanted) {
+    cluster.getDiagnosticsList().stream()
+        .filter(wanted)
+        .forEach(each -> lines.addAll(DiagnosticText.formatForStatus(each, "", style)));
+  }
+
+  private String head(ClusterStatus cluster, List<Diagnostic> ofManagers) {
     String begun =
         cluster.getBegunEpoch() > cluster.getEpoch()
             ? ", epoch %d begun".formatted(cluster.getBegunEpoch())
@@ -156,13 +132,13 @@ public final class StatusText {
             style.paint(Tone.STRONG, cluster.getName()),
             cluster.getEpoch(),
             begun,
-            managed ? phase(cluster) : style.paint(Tone.BAD, TakeoverText.IMPOSSIBLE),
+            formatHealth(cluster, ofManagers),
             primary(cluster));
   }
 
   private String primary(ClusterStatus cluster) {
     if (cluster.getPrimary().isEmpty()) {
-      return ObservedText.isObserved(cluster) ? "primary unknown" : "no primary yet";
+      return ObservedClusterDiagnostics.isObserved(cluster) ? "primary unknown" : "no primary yet";
     }
     if (cluster.getPhase() != Phase.PHASE_CHOOSING_PRIMARY
         && cluster.getPhase() != Phase.PHASE_PROMOTING) {
@@ -176,68 +152,26 @@ public final class StatusText {
         .orElse("no primary, was " + cluster.getPrimary());
   }
 
-  /**
-   * A cluster is "steady" only if commits work now, a failover would work now, and no node that
-   * runs has a problem, such as a standby that could not connect again.
-   */
-  private String phase(ClusterStatus cluster) {
-    if (PauseText.isPaused(cluster)) {
+  /** Names the worst problem. A cluster is "steady" only if {@code check} would pass for it. */
+  private String formatHealth(ClusterStatus cluster, List<Diagnostic> ofManagers) {
+    List<Diagnostic> found = cluster.getDiagnosticsList();
+    if (NO_LEADER.isIn(ofManagers)) {
+      return style.paint(Tone.BAD, NO_FAILOVER);
+    }
+    if (PauseDiagnostics.isPaused(cluster)) {
       return style.paint(Tone.UNSETTLED, "paused");
     }
-    if (isSteady(cluster) && cluster.hasCommitWait()) {
-      return style.paint(Tone.BAD, StalledCommitsText.SHORT);
+    if (cluster.getPhase() != Phase.PHASE_STEADY
+        || Stream.concat(ofManagers.stream(), found.stream()).noneMatch(Diagnostics::isProblem)) {
+      return style.paint(EnumText.tone(cluster.getPhase()), EnumText.of(cluster.getPhase()));
     }
-    if (isSteady(cluster) && TakeoverText.isImpossible(cluster)) {
-      return style.paint(Tone.BAD, TakeoverText.IMPOSSIBLE);
+    if (COMMITS_WAIT.isIn(found)) {
+      return style.paint(Tone.BAD, WRITES_HANG);
     }
-    if (isSteady(cluster) && EnumText.tone(cluster.getVerdict()) == Tone.BAD) {
-      return style.paint(
-          Tone.BAD,
-          cluster.getVerdict() == Verdict.VERDICT_DUPLICATE ? NEEDS_ATTENTION : "primary failed");
+    if (NO_PRIMARY.isIn(found)) {
+      return style.paint(Tone.BAD, "primary failed");
     }
-    boolean hasProblem =
-        EnumText.tone(cluster.getVerdict()) == Tone.UNSETTLED
-            || FailoverDelayText.isDelayed(cluster.getFailoverBudget())
-            || cluster.getNodesList().stream().anyMatch(StatusText::runsWithTrouble)
-            || ControllerFaultText.of(cluster).isPresent()
-            || !ZonesText.problems(cluster).isEmpty()
-            || ArchiverText.hasProblem(cluster)
-            || WriteGapText.isProblem(cluster)
-            || BackupText.problem(cluster).isPresent()
-            || !PoolersText.problems(cluster).isEmpty();
-    return isSteady(cluster) && hasProblem
-        ? style.paint(Tone.BAD, NEEDS_ATTENTION)
-        : style.paint(EnumText.tone(cluster.getPhase()), EnumText.of(cluster.getPhase()));
-  }
-
-  private static boolean runsWithTrouble(NodeStatus node) {
-    return node.getVerdict() == Verdict.VERDICT_HEALTHY && !node.getTrouble().isEmpty();
-  }
-
-  private static boolean isSteady(ClusterStatus cluster) {
-    return cluster.getPhase() == Phase.PHASE_STEADY;
-  }
-
-  /** Says how the durability rule in force differs from the configured one. */
-  private static Optional<String> notInForce(ClusterStatus cluster) {
-    Durability rule = cluster.getDurability();
-    int configured = cluster.getPolicy().getRequired();
-    if (cluster.hasPolicy() && !rule.getRule().isEmpty() && rule.getRequired() != configured) {
-      return Optional.of(
-          "synchronous.standbys is %d, but %d is in force until %s"
-              .formatted(
-                  configured,
-                  rule.getRequired(),
-                  PauseText.isPaused(cluster)
-                      ? "the pause ends"
-                      : rule.getRequired() < configured
-                          ? "enough standbys have caught up"
-                          : "the primary has loaded the change"));
-    }
-    return rule.getLeasePending()
-        ? Optional.of(
-            "the changed lease (failover.fence, failover.delay) is not in force until the primary confirms it")
-        : Optional.empty();
+    return style.paint(Tone.BAD, FAILOVER_IMPOSSIBLE.isIn(found) ? NO_FAILOVER : NEEDS_ATTENTION);
   }
 
   private static String durability(ClusterStatus cluster) {
@@ -301,21 +235,25 @@ public final class StatusText {
     }
     if (node.getVerdict() == Verdict.VERDICT_HEALTHY) {
       if (node.getRole() == Role.ROLE_PRIMARY && cluster.hasCommitWait()) {
-        return Cell.of(StalledCommitsText.SHORT, Tone.BAD);
+        return Cell.of(WRITES_HANG, Tone.BAD);
       }
-      if (TakeoverText.isUnexpectedPrimary(node)) {
+      if (node.getState().equals("unexpected_primary")) {
         return Cell.of(NEEDS_ATTENTION, Tone.BAD);
       }
-      if (node.getObserved() && !ObservedText.isObserved(cluster)) {
+      if (node.getObserved() && !ObservedClusterDiagnostics.isObserved(cluster)) {
         return Cell.of("only observed", Tone.UNSETTLED);
       }
       if (node.getState().equals("catching_up")) {
         return Cell.of("behind", Tone.UNSETTLED);
       }
       if (node.getTakeoverObstacle() != TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED) {
-        return Cell.of(TakeoverText.brief(node.getTakeoverObstacle()), Tone.UNSETTLED);
+        return Cell.of(formatObstacle(node.getTakeoverObstacle()), Tone.UNSETTLED);
       }
-      if (runsWithTrouble(node)) {
+      if (cluster.getDiagnosticsList().stream()
+          .anyMatch(each ->
+              Diagnostics.isProblem(each)
+                  && !OBSERVED_NODE_NOT_READY.matches(each)
+                  && each.getNodesList().contains(node.getName()))) {
         return Cell.of(NEEDS_ATTENTION, Tone.BAD);
       }
       if (node.getState().equals("connecting")
@@ -330,23 +268,32 @@ public final class StatusText {
     return text.isEmpty() ? style.unknown() : text;
   }
 
-  private void addTroubles(ClusterStatus cluster) {
-    for (NodeStatus node : cluster.getNodesList()) {
-      if (node.getRebuild() != RebuildReason.REBUILD_REASON_UNSPECIFIED) {
-        lines.add(
-            "  %s is being rebuilt: %s%s"
-                .formatted(
-                    node.getName(), OperationProblemText.of(node.getRebuild()), copied(node)));
-      } else {
-        TakeoverText.obstacle(cluster, node)
-            .ifPresent(line -> lines.add("  " + style.paint(Tone.UNSETTLED, line)));
+  /** Returns the obstacle in a few words, for a table. */
+  static String formatObstacle(TakeoverObstacle obstacle) {
+    return switch (obstacle) {
+      case TAKEOVER_OBSTACLE_PAUSED -> "paused";
+      case TAKEOVER_OBSTACLE_AGENT_SILENT -> "agent silent";
+      case TAKEOVER_OBSTACLE_BEING_REBUILT -> "being rebuilt";
+      case TAKEOVER_OBSTACLE_SERVER_NOT_RUNNING -> "not running";
+      case TAKEOVER_OBSTACLE_PROMOTION_FORBIDDEN -> "never promoted";
+      case TAKEOVER_OBSTACLE_NOT_STREAMING -> "not streaming";
+      case TAKEOVER_OBSTACLE_NOT_SYNC_STANDBY -> "not synchronous";
+      case TAKEOVER_OBSTACLE_NEVER_SYNC_STANDBY -> "never synchronous";
+      case TAKEOVER_OBSTACLE_SETTINGS_TOO_LOW -> "settings too low";
+      case TAKEOVER_OBSTACLE_UNSPECIFIED, UNRECOGNIZED -> "cannot take over";
+    };
+  }
+
+  private void addActivity(NodeStatus node) {
+    if (node.getRebuild() != RebuildReason.REBUILD_REASON_UNSPECIFIED) {
+      lines.add(
+          "  %s is being rebuilt: %s%s"
+              .formatted(node.getName(), OperationProblemText.of(node.getRebuild()), copied(node)));
+    }
+    if (!node.getState().equals("silent")) {
+      for (String address : node.getDetails().getVirtualIpsList()) {
+        lines.add("  %s holds the virtual IP address %s".formatted(node.getName(), address));
       }
-      if (!node.getTrouble().isEmpty()) {
-        String line = "  %s: %s".formatted(node.getName(), node.getTrouble());
-        lines.add(style.paint(Tone.BAD, style.plain(line)));
-      }
-      ServerFindingText.of(cluster, node)
-          .forEach(line -> lines.add("  " + style.paint(Tone.UNSETTLED, style.plain(line))));
     }
   }
 

@@ -1,11 +1,12 @@
 package dev.primacy.cli.playground;
 
+import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_DELAYED;
+
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.RemoteOptions;
-import dev.primacy.cli.output.FailoverDelayText;
 import dev.primacy.cli.output.PlaygroundView;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.core.cluster.Policy;
@@ -18,6 +19,7 @@ import dev.primacy.localcluster.PlaygroundCleaner;
 import dev.primacy.localcluster.PlaygroundDiscoveryDirectory;
 import dev.primacy.localcluster.StartupCacheTraining;
 import dev.primacy.localcluster.WriterHistory;
+import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.nio.file.Path;
@@ -153,7 +155,11 @@ public final class PlaygroundCommand implements Runnable {
         cluster.status().stream()
             .flatMap(status -> status.getClustersList().stream())
             .filter(c -> c.getFailoverBudget().getPrimaryUp())
-            .map(c -> FailoverDelayText.of(c.getName(), c.getPrimary(), c.getFailoverBudget()))
+            .map(c ->
+                c.getDiagnosticsList().stream()
+                    .filter(FAILOVER_DELAYED::matches)
+                    .map(Diagnostics::describe)
+                    .toList())
             .findFirst()
             .orElse(said);
     if (!now.equals(said)) {

@@ -1,7 +1,6 @@
 package dev.primacy.cli.terminal;
 
 import com.google.protobuf.ProtocolMessageEnum;
-import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.Seen;
 import dev.primacy.api.v1.Standing;
@@ -118,90 +117,6 @@ public final class EnumText {
       case STANDING_EXCLUDED -> "its settings forbid its promotion";
       case STANDING_REINSTATABLE -> "was primary and still runs";
       case STANDING_UNSPECIFIED, UNRECOGNIZED -> "unknown to this version of primacy";
-    };
-  }
-
-  /** Returns why the managers take no further action; empty if there is no problem. */
-  public static String of(NoActionReason reason) {
-    return switch (reason) {
-      case NO_ACTION_REASON_NOTHING_TO_DO,
-          NO_ACTION_REASON_PRIMARY_HEALTHY,
-          NO_ACTION_REASON_UNSPECIFIED,
-          UNRECOGNIZED ->
-          "";
-      case NO_ACTION_REASON_SUPERSEDED ->
-          "other managers have taken over this cluster, and its agents no longer obey these; stop"
-              + " these managers and empty their manager.data_dir";
-      case NO_ACTION_REASON_PRIMARY_SUSPECTED ->
-          "the primary may have failed; there is no failover until the observers agree";
-      case NO_ACTION_REASON_AGENT_SILENT_DATABASE_ANSWERS ->
-          "no failover: the primary's agent is silent, but its database answers; restart that"
-              + " agent";
-      case NO_ACTION_REASON_STANDBY_HEARS_PRIMARY ->
-          "no failover: no manager reaches the primary, but a standby does; check the managers'"
-              + " network";
-      case NO_ACTION_REASON_PRIMARY_OVERLOADED ->
-          "no failover: the primary does not answer its agent in time, but it answers others; check"
-              + " its load";
-      case NO_ACTION_REASON_WAITING_FOR_POOLERS ->
-          "the poolers let open transactions end before the primary stops";
-      case NO_ACTION_REASON_WAITING_FOR_CHECKPOINT ->
-          "the primary writes a checkpoint before it stops";
-      case NO_ACTION_REASON_WAITING_FOR_PRIMARY_TO_STOP -> "the old primary is being stopped";
-      case NO_ACTION_REASON_WAITING_FOR_TARGET ->
-          "waiting until the requested new primary is ready";
-      case NO_ACTION_REASON_NODE_CLAIMED_TWICE ->
-          "no failover: two agents claim to be the same node, so the managers trust neither; stop"
-              + " the wrong one";
-      case NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT ->
-          "the primary has failed, but no standby can safely replace it";
-      case NO_ACTION_REASON_PAUSED -> "the cluster is paused, so there is no failover";
-
-      case NO_ACTION_REASON_TOO_MANY_FAILOVERS ->
-          "the primary has failed again; after so many failovers, it gets time to come back";
-      case NO_ACTION_REASON_OBSERVING ->
-          "the cluster is only observed, so Primacy does not fail over";
-      case NO_ACTION_REASON_ADOPTING -> "the adoption waits until every node is ready";
-      case NO_ACTION_REASON_NO_NODE_TO_BOOTSTRAP ->
-          "no agent has joined yet; start the agents: systemctl start primacy-agent";
-      case NO_ACTION_REASON_BOOTSTRAPPING -> "the first primary is being created";
-      case NO_ACTION_REASON_WAITING_FOR_CANDIDATES ->
-          "waiting until standbys have disconnected from the old primary";
-      case NO_ACTION_REASON_OLD_PRIMARY_NOT_FENCED ->
-          "no standby is promoted yet, because the old primary is not fenced: it may still"
-              + " acknowledge commits";
-      case NO_ACTION_REASON_WAITING_FOR_LEASE ->
-          "waiting until the old primary's lease has expired";
-      case NO_ACTION_REASON_WAITING_FOR_FENCE_COMMAND ->
-          "waiting until the fence command confirms that the old primary's host is off";
-      case NO_ACTION_REASON_FENCE_COMMAND_FAILED ->
-          "no standby is promoted, because the fence command has failed and the old primary may"
-              + " still acknowledge commits; the log of the leading manager says why";
-      case NO_ACTION_REASON_CANDIDATES_INCOMPLETE ->
-          "no standby is promoted, because no reachable node is known to hold every acknowledged"
-              + " commit";
-      case NO_ACTION_REASON_LOSS_BEYOND_ACCEPTED ->
-          "no standby is promoted, because more would be lost than the operator accepted, or"
-              + " another node holds more";
-      case NO_ACTION_REASON_ONLY_EXCLUDED_NODES_ARE_COMPLETE ->
-          "no standby is promoted, because only nodes with promotion: must_not hold every acknowledged commit, and no other can fetch their WAL; remove that tag on one of them, then: primacy reload";
-      case NO_ACTION_REASON_CATCHING_UP ->
-          "the next primary first fetches the WAL that it lacks from another standby; if this lasts, its PostgreSQL log says why";
-      case NO_ACTION_REASON_WAITING_FOR_OLD_PRIMARY ->
-          "waiting for another node that holds more WAL, or can be a synchronous standby of the new primary";
-      case NO_ACTION_REASON_PROMOTING -> "the chosen node is being promoted";
-      case NO_ACTION_REASON_WAITING_FOR_FIRST_COMMIT ->
-          "waiting for the first commit of the new primary";
-      case NO_ACTION_REASON_NEW_PRIMARY_NOT_FOLLOWED ->
-          "the new primary runs, but no other node can connect to it, so writes wait; open its port"
-              + " in the firewall, correct its certificate if primacy check says so, or promote another node:"
-              + " primacy failover CLUSTER --to NODE";
-      case NO_ACTION_REASON_WAITING_FOR_RULE ->
-          "waiting until the primary has loaded the new durability rule";
-      case NO_ACTION_REASON_WAITING_FOR_BARRIER ->
-          "waiting until the synchronous standbys of the new durability rule have caught up";
-      case NO_ACTION_REASON_TOO_FEW_SYNC_STANDBYS ->
-          "fewer synchronous standbys than the policy requires; start or repair the missing ones";
     };
   }
 }

@@ -61,7 +61,7 @@ final class ManagersCommandTest {
               m1       m1.example:7400  waiting   0.1.0
               m2       m2.example:7400  follower  0.1.0
               m3       m3.example:7400  leader    0.1.0
-              m1 does not take part: /data is empty. To add it to the group: primacy managers replace m1
+              m1 does not take part: /data is empty; to add it to the group: primacy managers replace m1
             (0)\
             """);
     assertThat(run("managers replace m1"))

@@ -7,6 +7,7 @@ import dev.primacy.api.v1.Completeness;
 import dev.primacy.api.v1.CompletenessKind;
 import dev.primacy.api.v1.Count;
 import dev.primacy.api.v1.Durability;
+import dev.primacy.api.v1.FailoverBudget;
 import dev.primacy.api.v1.FencingEvidence;
 import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.ManagerRole;
@@ -30,6 +31,9 @@ import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.TopologyPrimary;
 import dev.primacy.api.v1.Verdict;
+import dev.primacy.cli.terminal.TerminalCapabilities;
+import dev.primacy.manager.diagnostics.Diagnostics;
+import java.util.List;
 
 /** What managers of an imagined cluster answer: orders, where n2 took over from n1. */
 public final class Answers {
@@ -52,6 +56,7 @@ public final class Answers {
         .setEpoch(2)
         .setBegunEpoch(2)
         .setPrimary("n2")
+        .setFailoverBudget(FailoverBudget.newBuilder().setPrimaryUp(true))
         .setPhase(Phase.PHASE_STEADY)
         .setDurability(
             Durability.newBuilder()
@@ -183,5 +188,32 @@ public final class Answers {
         .setAddress(name + ".example:5432")
         .setRole(role)
         .setMayServeReads(mayServeReads);
+  }
+
+  /** Returns what {@code status} prints of the cluster, while its only manager is well. */
+  static List<String> printStatus(ClusterStatus cluster) {
+    return printStatus(withManager(cluster));
+  }
+
+  static List<String> printStatus(StatusResponse facts) {
+    return StatusText.of(Diagnostics.addTo(facts, 0), TerminalCapabilities.PLAIN);
+  }
+
+  static List<String> printCheck(StatusResponse facts) {
+    return Diagnostics.listAll(Diagnostics.addTo(facts, 0)).stream()
+        .map(each -> DiagnosticText.formatForCheck(each, TerminalCapabilities.PLAIN))
+        .toList();
+  }
+
+  static List<String> listProblems(StatusResponse facts) {
+    return printCheck(facts).stream().filter(line -> line.startsWith("problem")).toList();
+  }
+
+  public static StatusResponse withManager(ClusterStatus cluster) {
+    return StatusResponse.newBuilder()
+        .addClusters(cluster)
+        .addManagers(manager("m1", ManagerRole.MANAGER_ROLE_LEADER))
+        .setAnsweredBy("m1")
+        .build();
   }
 }

@@ -7,15 +7,13 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.terminal.TerminalCapabilities;
+import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.operator.ClusterSummaries;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class ClusterTableTextTest {
-
-  private static final ClusterSummaries SUMMARIES =
-      new ClusterSummaries(status -> CheckText.of(status).problems());
 
   /** The last three clusters have a problem, each a worse one than that before it. */
   static StatusResponse fleet(int size) {
@@ -34,12 +32,13 @@ final class ClusterTableTextTest {
               .setHolder("agent " + cluster.getName() + "/n1")
               .setRemainingSeconds(Duration.ofDays(i == size - 3 ? 9 : 99).toSeconds()));
     }
-    return status.build();
+    return Diagnostics.addTo(status.build(), 0);
   }
 
   @Test
   void clustersWithoutWritesComeFirstThenThoseWithOtherProblems() {
-    List<String> lines = StatusText.of(SUMMARIES.of(fleet(4)), TerminalCapabilities.PLAIN);
+    List<String> lines =
+        StatusText.of(ClusterSummaries.summarize(fleet(4)), TerminalCapabilities.PLAIN);
 
     assertThat(lines.get(0)).matches("CLUSTER +WRITES +PRIMARY +NODES +LAG +FIRST PROBLEM");
     assertThat(lines.get(1))
@@ -47,7 +46,7 @@ final class ClusterTableTextTest {
     assertThat(lines.get(2))
         .matches("c001 +work .* the certificate of agent c001/n1 expires in 9 days.*");
     assertThat(lines.get(3))
-        .matches("c002 +work +n2 +2 of 3 .* n3: pg_basebackup failed: no space left");
+        .matches("c002 +work +n2 +2 of 3 .* n3: pg_basebackup failed: no space left.*");
     assertThat(lines.get(4)).matches("c000 +work +n2 +3 of 3 +2.* Mi?B");
     assertThat(lines)
         .contains("4 clusters, 3 with problems; to see one with its nodes: primacy status c003")
@@ -56,7 +55,7 @@ final class ClusterTableTextTest {
 
   @Test
   void aThousandClustersFitIntoASmallMessageAndTheirProblemsOnAScreen() {
-    StatusResponse brief = SUMMARIES.of(fleet(1000));
+    StatusResponse brief = ClusterSummaries.summarize(fleet(1000));
 
     assertThat(brief.getSerializedSize()).isLessThan(64 * 1024);
     assertThat(StatusText.of(brief, TerminalCapabilities.PLAIN, false)).hasSizeGreaterThan(1000);
@@ -69,6 +68,6 @@ final class ClusterTableTextTest {
 
   @Test
   void theOnlyClusterIsShownWithItsNodes() {
-    assertThat(SUMMARIES.of(Answers.status())).isEqualTo(Answers.status());
+    assertThat(ClusterSummaries.summarize(Answers.status())).isEqualTo(Answers.status());
   }
 }

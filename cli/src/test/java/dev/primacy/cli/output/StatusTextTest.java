@@ -20,6 +20,7 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.cli.terminal.TerminalCapabilities;
+import dev.primacy.manager.diagnostics.Diagnostics;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,17 +31,17 @@ final class StatusTextTest {
 
   @Test
   void statusIsATableOfNodesAndOneOfManagers() {
-    assertThat(StatusText.of(Answers.status(), TerminalCapabilities.PLAIN))
+    assertThat(Answers.printStatus(Answers.status()))
         .isEqualTo(
             lines(
                 """
-                orders  epoch 2  steady  primary n2
+                orders  epoch 2  needs attention  primary n2
                   commits wait for 1 of (n1 n3)
                   NODE  ADDRESS          ROLE     STATE      TL          LSN     LAG   TIME  VERDICT
                   n1    n1.example:5432  standby  streaming   2  16/B374D848  2.0 MB  1.5 s  healthy
                   n2    n2.example:5432  primary  running     2  16/B374D848       -      -  healthy
                   n3    n3.example:5432  standby  silent      -            -       -      -  unknown
-                  n3: pg_basebackup failed: no space left
+                  n3: pg_basebackup failed: no space left; for details, type on that host: journalctl -u primacy-agent
 
                 managers
                   MANAGER  ADDRESS          ROLE         VERSION
@@ -56,10 +57,10 @@ final class StatusTextTest {
   void aClusterWithANodeThatRunsAndHasAProblemIsNotSteady() {
     ClusterStatus.Builder cluster = Answers.cluster().toBuilder();
     cluster.getNodesBuilder(0).setTrouble("n2 does not let this standby log in");
-    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
+    assertThat(Answers.printStatus(cluster.build()))
         .contains(
             "orders  epoch 2  needs attention  primary n2",
-            "  n1: n2 does not let this standby log in")
+            "  n1: n2 does not let this standby log in; for details, type on that host: journalctl -u primacy-agent")
         .anyMatch(line -> line.startsWith("  n1 ") && line.endsWith("needs attention"));
   }
 
@@ -77,17 +78,16 @@ final class StatusTextTest {
         .setLastSuccessMillisAgo(70_000);
     String line =
         "archiver on n2: 2 files (32 MB) wait, the oldest for 12.0 s; last success 1 min 10 s ago";
-    assertThat(CheckText.of(status.build()).lines(TerminalCapabilities.PLAIN, false))
-        .contains("ok       orders: " + line);
+    assertThat(Answers.printCheck(status.build())).contains("ok       orders: " + line);
 
     details
         .addFindingsBuilder()
         .setKind(ServerFindingKind.SERVER_FINDING_KIND_ARCHIVER_FAILS)
         .setCause("it fails");
 
-    assertThat(StatusText.of(status.build(), TerminalCapabilities.PLAIN))
-        .contains("orders  epoch 2  needs attention  primary n2", "  " + line, "  n2: it fails");
-    assertThat(CheckText.of(status.build()).lines(TerminalCapabilities.PLAIN, false))
+    assertThat(Answers.printStatus(status.build()))
+        .contains("orders  epoch 2  needs attention  primary n2", "  n2: it fails");
+    assertThat(Answers.printCheck(status.build()))
         .contains("problem  orders: n2: it fails")
         .noneMatch(each -> each.contains(line));
   }
@@ -95,25 +95,25 @@ final class StatusTextTest {
   @Test
   void aBugInTheManagerIsAProblemOfTheCluster() {
     ClusterStatus cluster = Answers.cluster().toBuilder().setControllerFault("what it was").build();
-    assertThat(StatusText.of(cluster, TerminalCapabilities.PLAIN))
+    assertThat(Answers.printStatus(cluster))
         .contains("orders  epoch 2  needs attention  primary n2")
         .anyMatch(line -> line.contains("(what it was)"));
-    assertThat(CheckText.of(StatusResponse.newBuilder().addClusters(cluster).build()).problems())
-        .anyMatch(line -> line.startsWith("orders: a bug") && line.contains("(what it was)"));
+    assertThat(Answers.listProblems(StatusResponse.newBuilder().addClusters(cluster).build()))
+        .anyMatch(line -> line.contains("orders: a bug") && line.contains("(what it was)"));
   }
 
   @Test
   void statusSaysWhatIsConfiguredButNotInForce() {
     ClusterStatus.Builder cluster = Answers.cluster().toBuilder();
     cluster.getPolicyBuilder().setRequired(2);
-    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
+    assertThat(Answers.printStatus(cluster.build()))
         .contains(
-            "  synchronous.standbys is 2, but 1 is in force until enough standbys have caught up");
+            "  warning: synchronous.standbys is 2, but 1 is in force until enough standbys have caught up");
 
     cluster.getPolicyBuilder().setRequired(1);
     cluster.getDurabilityBuilder().setLeasePending(true);
-    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
-        .anyMatch(line -> line.startsWith("  the changed lease"));
+    assertThat(Answers.printStatus(cluster.build()))
+        .anyMatch(line -> line.startsWith("  warning: the changed lease"));
   }
 
   @Test
@@ -124,15 +124,16 @@ final class StatusTextTest {
                 Answers.cluster().toBuilder()
                     .setPhase(Phase.PHASE_CHOOSING_PRIMARY)
                     .setBegunEpoch(3)
+                    .clearFailoverBudget()
                     .setWaiting(NoActionReason.NO_ACTION_REASON_CANDIDATES_INCOMPLETE))
             .setInsecureNetwork(true)
             .build();
-    assertThat(StatusText.of(underWay, TerminalCapabilities.PLAIN))
+    assertThat(Answers.printStatus(underWay))
         .contains(
             "orders  epoch 2, epoch 3 begun  choosing primary  primary n2, not confirmed yet",
             "  no standby is promoted, because no reachable node is known to hold every acknowledged"
                 + " commit",
-            "  writes probably fail until this is solved; to see what is missing: primacy explain"
+            "    writes probably fail until this is solved; to see what is missing: primacy explain"
                 + " orders",
             "The managers communicate without TLS, as configured.");
   }
@@ -144,11 +145,11 @@ final class StatusTextTest {
     status.addManagersBuilder().setId("m1").setRole(ManagerRole.MANAGER_ROLE_UNREACHABLE);
     status.addManagersBuilder().setId("m2").setRole(ManagerRole.MANAGER_ROLE_WAITING);
     status.addManagersBuilder().setId("m3").setRole(ManagerRole.MANAGER_ROLE_WAITING);
-    assertThat(ManagersText.troubles(status.build(), TerminalCapabilities.PLAIN))
+    assertThat(Answers.printStatus(status.build()))
         .anyMatch(line -> line.startsWith("  m1 does not answer"))
         .noneMatch(line -> line.contains("recover"));
     status.getManagersBuilder(0).setRole(ManagerRole.MANAGER_ROLE_WAITING);
-    assertThat(ManagersText.troubles(status.build(), TerminalCapabilities.PLAIN))
+    assertThat(Answers.printStatus(status.build()))
         .anyMatch(line -> line.endsWith("primacy managers recover"));
   }
 
@@ -161,13 +162,13 @@ final class StatusTextTest {
         .setRequired(1)
         .addMissing(missing("n1", Absence.ABSENCE_NOT_FLUSHING))
         .addMissing(missing("n3", Absence.ABSENCE_NOT_CONNECTED));
-    List<String> text = StatusText.of(cluster.build(), TerminalCapabilities.PLAIN);
+    List<String> text = Answers.printStatus(cluster.build());
     assertThat(text)
         .contains(
             "orders  epoch 2  commits wait  primary n2",
             "  writes have been waiting for 4.2 s: n1 does not confirm that WAL has reached its disk,"
-                + " n3 is not connected to the primary (silent)",
-            "  no acknowledged commit is lost, and reads continue; writes continue when enough standbys"
+                + " n3 is not connected to the primary (silent); no acknowledged commit is lost, and reads continue",
+            "    writes continue when enough standbys"
                 + " acknowledge them (1 needed); check the disk and the PostgreSQL log of n1");
     assertThat(text)
         .filteredOn(line -> line.contains("n2.example"))
@@ -180,11 +181,12 @@ final class StatusTextTest {
     cluster
         .getNodesBuilder(0)
         .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_NOT_STREAMING);
-    List<String> text = StatusText.of(cluster.build(), TerminalCapabilities.PLAIN);
+    List<String> text = Answers.printStatus(cluster.build());
     assertThat(text)
         .contains(
             "orders  epoch 2  no failover possible  primary n2",
             "  if n2 fails now, writes stop until it is back, because no standby can take over",
+            "    repair the standbys, or add one that may be promoted",
             "  n1 cannot take over: it does not receive WAL from n2; see its PostgreSQL log");
     assertThat(text)
         .filteredOn(line -> line.contains("n1.example"))
@@ -197,8 +199,8 @@ final class StatusTextTest {
       names = {"UNRECOGNIZED", "TAKEOVER_OBSTACLE_UNSPECIFIED"},
       mode = EnumSource.Mode.EXCLUDE)
   void eachTakeoverObstacleHasWordsOfItsOwn(TakeoverObstacle obstacle) {
-    assertThat(TakeoverText.brief(obstacle))
-        .isNotEqualTo(TakeoverText.brief(TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED));
+    assertThat(StatusText.formatObstacle(obstacle))
+        .isNotEqualTo(StatusText.formatObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED));
   }
 
   @Test
@@ -215,27 +217,22 @@ final class StatusTextTest {
         .getClustersBuilder(0)
         .getNodesBuilder(2)
         .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_AGENT_SILENT);
-    CheckText check = CheckText.of(status.build());
-    assertThat(check.hasProblems()).isTrue();
-    assertThat(check.lines(TerminalCapabilities.PLAIN, false))
+    assertThat(Answers.printCheck(status.build()))
         .containsExactly(
             "problem  m3 does not answer at m3.example:7400; start it on its host: systemctl start primacy-manager",
             "problem  orders: n3 cannot take over: its agent is silent; start it on its host:"
                 + " systemctl start primacy-agent",
-            "problem  orders: n3: pg_basebackup failed: no space left",
+            "problem  orders: n3: pg_basebackup failed: no space left; for details, type on that host: journalctl -u primacy-agent",
             "ok       orders: n2 is primary, and commits work",
             "ok       orders: a failover would work now, to n1; writes would pause for about 2 s");
-    assertThat(check.lines(TerminalCapabilities.PLAIN, true)).hasSize(3);
   }
 
   @Test
   void statusSaysWhenWritesGoOnWithoutStandbys() {
     ClusterStatus.Builder cluster = Answers.cluster().toBuilder();
     cluster.getCommitWaitBuilder().setRequired(1).setAsyncFallbackInMillis(6_000);
-    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
-        .contains(
-            "  no acknowledged commit is lost, and reads continue;"
-                + " Primacy lets writes continue with fewer standbys in 6.0 s");
+    assertThat(Answers.printStatus(cluster.build()))
+        .contains("    Primacy lets writes continue with fewer standbys in 6.0 s");
   }
 
   private static MissingSyncStandby missing(String node, Absence absence) {
@@ -247,16 +244,16 @@ final class StatusTextTest {
     FailoverBudget.Builder budget =
         FailoverBudget.newBuilder().setCalmMillis(600_000).setUsed(6).setPrimaryUp(true);
     ClusterStatus.Builder cluster = Answers.cluster().toBuilder().setFailoverBudget(budget);
-    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
-        .noneMatch(l -> l.contains("resume"));
+    assertThat(Answers.printStatus(cluster.build())).noneMatch(l -> l.contains("resume"));
 
     cluster.setFailoverBudget(budget.setSilenceDelayMillis(10_000));
-    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
-        .contains("  if n2 stops answering, writes wait 10 s before a standby takes over")
+    assertThat(Answers.printStatus(cluster.build()))
+        .anyMatch(
+            l -> l.contains("if n2 stops answering, writes wait 10 s before a standby takes over"))
         .noneMatch(l -> l.contains("steady") || l.contains("crash"));
 
     cluster.setFailoverBudget(budget.setCrashes(5).setCrashDelayMillis(60_000));
-    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
+    assertThat(Answers.printStatus(cluster.build()))
         .anyMatch(l -> l.contains("crashed or was killed 5 times"));
 
     ExplainResponse held =
@@ -265,8 +262,13 @@ final class StatusTextTest {
             .setWaiting(NoActionReason.NO_ACTION_REASON_TOO_MANY_FAILOVERS)
             .setFailoverBudget(budget.setPrimaryUp(false).setDelayLeftMillis(6500))
             .build();
-    assertThat(ExplainText.of(held, TerminalCapabilities.PLAIN))
-        .anyMatch(l -> l.endsWith("a standby takes over in 7 s at the latest"))
+    assertThat(
+            ExplainText.of(
+                held,
+                Diagnostics.addTo(
+                    Answers.withManager(cluster.setFailoverBudget(budget).build()), 0),
+                TerminalCapabilities.PLAIN))
+        .anyMatch(l -> l.contains("a standby takes over in 7 s at the latest"))
         .anyMatch(l -> l.endsWith("primacy resume orders"));
   }
 
@@ -279,9 +281,9 @@ final class StatusTextTest {
         .setMillis(9000)
         .addMissing(missing("n1", Absence.ABSENCE_CATCHING_UP));
 
-    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN).getFirst())
+    assertThat(Answers.printStatus(cluster.build()).getFirst())
         .endsWith("primary n2, not confirmed yet");
-    assertThat(CheckText.of(StatusResponse.newBuilder().addClusters(cluster).build()).problems())
+    assertThat(Answers.listProblems(StatusResponse.newBuilder().addClusters(cluster).build()))
         .anyMatch(l -> l.contains("waiting for 9") && l.contains("n1 is still catching up"));
   }
 
@@ -289,8 +291,7 @@ final class StatusTextTest {
   void aClusterWhosePrimaryIsInTroubleIsNotSteady() {
     for (Verdict verdict : List.of(Verdict.VERDICT_FROZEN, Verdict.VERDICT_AGENT_SILENT)) {
       ClusterStatus cluster = Answers.cluster().toBuilder().setVerdict(verdict).build();
-      assertThat(StatusText.of(cluster, TerminalCapabilities.PLAIN).getFirst())
-          .doesNotContain("steady");
+      assertThat(Answers.printStatus(cluster).getFirst()).doesNotContain("steady");
     }
   }
 
@@ -299,7 +300,7 @@ final class StatusTextTest {
     ClusterStatus.Builder cluster = Answers.cluster().toBuilder();
     cluster.getDurabilityBuilder().setRequired(0);
     cluster.getPolicyBuilder().setLossBoundBytes(4096);
-    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
+    assertThat(Answers.printStatus(cluster.build()))
         .contains(
             "  commits wait for no standby; an automatic failover may lose up to 4kB of WAL (failover.max_data_loss)");
   }
@@ -323,12 +324,12 @@ final class StatusTextTest {
                 .setValue("1GB")
                 .setOther("64MB")
                 .setCause("ALTER SYSTEM"));
-    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
+    assertThat(Answers.printStatus(cluster.build()))
         .contains(
-            "  n2: shared_buffers is 32MB, and will be 64MB after a restart of PostgreSQL: primacy"
+            "  n2: shared_buffers is 32MB, and will be 64MB after a restart of PostgreSQL; type: primacy"
                 + " restart orders --node n2",
-            "  n2: ALTER SYSTEM sets work_mem to 1GB, but Primacy's configuration says 64MB; to use that, run on"
-                + " n2: alter system reset work_mem; select pg_reload_conf()");
+            "  n2: ALTER SYSTEM sets work_mem to 1GB, but Primacy's configuration says 64MB",
+            "    to use that, run there: alter system reset work_mem; select pg_reload_conf()");
   }
 
   @Test
@@ -338,8 +339,7 @@ final class StatusTextTest {
         .getNodesBuilder(2)
         .setState("rebuilding")
         .setRebuild(RebuildReason.REBUILD_REASON_DIVERGED);
-    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
-        .contains("  n3 is being rebuilt: diverged");
+    assertThat(Answers.printStatus(cluster.build())).contains("  n3 is being rebuilt: diverged");
     cluster
         .getNodesBuilder(2)
         .getDetailsBuilder()
@@ -347,24 +347,25 @@ final class StatusTextTest {
         .setMillisLeft(90_000)
         .setDoneBytes(34L << 20)
         .setTotalBytes(512L << 20);
-    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
+    assertThat(Answers.printStatus(cluster.build()))
         .contains(
             "  n3 is being rebuilt: diverged, 34 MB of 512 MB copied (6%), about 1 min 30 s left");
   }
 
   @Test
   void statusOfNothingSaysHowToBegin() {
-    assertThat(
-            StatusText.of(StatusResponse.getDefaultInstance(), TerminalCapabilities.PLAIN)
-                .getFirst())
+    assertThat(Answers.printStatus(StatusResponse.getDefaultInstance()).getFirst())
         .isEqualTo("no cluster yet; to create one: primacy cluster create NAME");
   }
 
   @Test
   void coloursAreWrittenOnlyWhereTheyAreTaken() {
-    String plain = String.join("\n", StatusText.of(Answers.status(), TerminalCapabilities.PLAIN));
+    String plain = String.join("\n", Answers.printStatus(Answers.status()));
     String painted =
-        String.join("\n", StatusText.of(Answers.status(), new TerminalCapabilities(true, true)));
+        String.join(
+            "\n",
+            StatusText.of(
+                Diagnostics.addTo(Answers.status(), 0), new TerminalCapabilities(true, true)));
     assertThat(plain).doesNotContain("\033").isASCII();
     assertThat(painted).contains("\033[32mhealthy\033[0m").contains("–");
     assertThat(painted.replaceAll("\033\\[[0-9;]*m", "").replace('–', '-')).isEqualTo(plain);
@@ -386,7 +387,7 @@ final class StatusTextTest {
         .getNodesBuilder(2)
         .setVerdict(Verdict.VERDICT_SUSPECTED)
         .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_AGENT_SILENT);
-    assertThat(String.join("\n", StatusText.of(cluster.build(), TerminalCapabilities.PLAIN)))
+    assertThat(String.join("\n", Answers.printStatus(cluster.build())))
         .contains("it runs as a primary", "resume orders --dry-run", "its host may be down")
         .doesNotContain("not running");
   }
@@ -397,13 +398,13 @@ final class StatusTextTest {
         Answers.cluster().toBuilder()
             .setFailoverBlocker(FailoverBlocker.FAILOVER_BLOCKER_TOO_FEW_TO_ACKNOWLEDGE);
     cluster.getDurabilityBuilder().setRequired(2);
-    assertThat(TakeoverText.ofImpossible(cluster.build()))
+    assertThat(describeBlocker(cluster))
         .contains("lower synchronous.standbys")
         .endsWith("synchronous.fallback=10s");
     cluster.getNodesBuilder(2).setState("rebuilding");
-    assertThat(TakeoverText.ofImpossible(cluster.build())).endsWith("wait until n3 streams");
+    assertThat(describeBlocker(cluster)).endsWith("wait until n3 streams");
     cluster.addPausesBuilder().setNode("n3");
-    assertThat(TakeoverText.ofImpossible(cluster.build())).endsWith("resume orders --node n3");
+    assertThat(describeBlocker(cluster)).endsWith("resume orders --node n3");
   }
 
   @Test
@@ -421,6 +422,7 @@ final class StatusTextTest {
     assertThat(problems(status)).contains("unset orders failover.max_data_loss");
 
     cluster.setFailoverPossible(true);
+    status.getManagersBuilder(2).setRole(ManagerRole.MANAGER_ROLE_FOLLOWER);
     status.getManagersBuilder(0).setAddress("n2.example:7400");
     assertThat(problems(status)).doesNotContain("too few managers");
     status.getManagersBuilder(1).setAddress("n2.example:7410");
@@ -428,6 +430,14 @@ final class StatusTextTest {
   }
 
   private static String problems(StatusResponse.Builder status) {
-    return String.join("\n", CheckText.of(status.build()).problems());
+    return String.join("\n", Answers.listProblems(status.build()));
+  }
+
+  private static String describeBlocker(ClusterStatus.Builder cluster) {
+    return Answers.listProblems(Answers.withManager(cluster.setFailoverPossible(false).build()))
+        .stream()
+        .filter(line -> line.contains("fails now"))
+        .findFirst()
+        .orElseThrow();
   }
 }

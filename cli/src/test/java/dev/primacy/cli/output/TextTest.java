@@ -15,8 +15,8 @@ import dev.primacy.api.v1.Position;
 import dev.primacy.api.v1.Seen;
 import dev.primacy.api.v1.Timeline;
 import dev.primacy.api.v1.Verdict;
-import dev.primacy.cli.terminal.EnumText;
 import dev.primacy.cli.terminal.TerminalCapabilities;
+import dev.primacy.manager.diagnostics.NoActionText;
 import java.time.ZoneOffset;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -208,7 +208,7 @@ final class TextTest {
               true;
           default -> false;
         };
-    assertThat(EnumText.of(reason).isEmpty()).isEqualTo(isNoWait);
+    assertThat(NoActionText.describe(reason, "orders").isEmpty()).isEqualTo(isNoWait);
   }
 
   private static List<String> lines(String text) {

@@ -6,7 +6,6 @@ import dev.primacy.api.v1.Absence;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.TakeoverObstacle;
-import dev.primacy.cli.terminal.TerminalCapabilities;
 import org.junit.jupiter.api.Test;
 
 final class WriteGapTextTest {
@@ -15,7 +14,7 @@ final class WriteGapTextTest {
       status.getClustersBuilder(0).setFailoverPossible(true);
 
   private String check() {
-    return String.join("\n", CheckText.of(status.build()).lines(TerminalCapabilities.PLAIN, false));
+    return String.join("\n", Answers.printCheck(status.build()));
   }
 
   @Test
@@ -31,7 +30,7 @@ final class WriteGapTextTest {
         "a failover to n3 would stop writes for about 1 min 32 s, because n1 has 180 MB of WAL to"
             + " replay at 2.0 MB/s";
     assertThat(check()).contains("problem  orders: " + said).doesNotContain("would work");
-    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
+    assertThat(Answers.printStatus(cluster.build()))
         .anyMatch(line -> line.contains(said))
         .noneMatch(line -> line.contains("steady"));
   }
@@ -39,9 +38,9 @@ final class WriteGapTextTest {
   @Test
   void theConfiguredDelayIsNoProblem() {
     cluster.getWriteGapBuilder().setCandidate("n3").setConfiguredMillis(20_000).setMillis(21_000);
-    assertThat(WriteGapText.isProblem(cluster.build())).isFalse();
-    assertThat(StatusText.of(cluster.build(), TerminalCapabilities.PLAIN))
-        .contains("  a failover would pause writes for about 21 s");
+
+    assertThat(Answers.printStatus(cluster.build()))
+        .anyMatch(line -> line.contains("writes would pause for about 21 s"));
     cluster.getWriteGapBuilder().setMillis(36_000);
     assertThat(check()).contains("problem  orders: a failover to n3 would stop writes");
   }

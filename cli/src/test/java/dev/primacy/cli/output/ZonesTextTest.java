@@ -7,7 +7,6 @@ import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.ZoneLossOutcome;
-import dev.primacy.cli.terminal.TerminalCapabilities;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -20,6 +19,7 @@ final class ZonesTextTest {
   void promise() {
     status.addManagersBuilder().setId("m1").setRole(ManagerRole.MANAGER_ROLE_LEADER);
     cluster.setName("orders").setPhase(Phase.PHASE_STEADY).setPrimary("n1");
+    cluster.getFailoverBudgetBuilder().setPrimaryUp(true);
     cluster.getPolicyBuilder().setRequired(1).setOtherZone(true);
     cluster.getDurabilityBuilder().setRule("1 of (n2_2)").setRequired(1).addSyncStandbys("n2");
     cluster.addNodesBuilder().setName("n1").setZone("a");
@@ -27,15 +27,15 @@ final class ZonesTextTest {
 
   @Test
   void aBrokenPromiseIsAProblemInCheckAndStatus() {
-    assertThat(CheckText.of(status.build()).problems()).isEmpty();
+    assertThat(Answers.listProblems(status.build())).isEmpty();
 
     cluster.getDurabilityBuilder().setZonePromiseBroken(true);
 
-    assertThat(CheckText.of(status.build()).problems())
+    assertThat(Answers.listProblems(status.build()))
         .singleElement()
         .asString()
         .contains("synchronous.other_zone is not in force");
-    assertThat(String.join("\n", StatusText.of(cluster.build(), TerminalCapabilities.PLAIN)))
+    assertThat(String.join("\n", Answers.printStatus(cluster.build())))
         .contains("needs attention", "commits wait for 1 of (n2)\n", "other_zone is not in force");
   }
 
@@ -43,7 +43,7 @@ final class ZonesTextTest {
   void aBrokenPromiseSaysIfCommitsWaitForNobody() {
     cluster.getDurabilityBuilder().setZonePromiseBroken(true).setRequired(0);
 
-    assertThat(ZonesText.problems(cluster.build()).getFirst())
+    assertThat(Answers.listProblems(status.build()).getFirst())
         .contains("commits wait for no standby");
   }
 
@@ -51,7 +51,7 @@ final class ZonesTextTest {
   void aNodeWithoutAZoneIsAProblem() {
     cluster.addNodesBuilder().setName("n2");
 
-    assertThat(CheckText.of(status.build()).problems())
+    assertThat(Answers.listProblems(status.build()))
         .singleElement()
         .asString()
         .contains("n2 has no zone");
@@ -64,7 +64,7 @@ final class ZonesTextTest {
         .setZone("b")
         .setOutcome(ZoneLossOutcome.ZONE_LOSS_OUTCOME_WRITES_CONTINUE);
 
-    List<String> lines = CheckText.of(status.build()).lines(TerminalCapabilities.PLAIN, false);
+    List<String> lines = Answers.printCheck(status.build());
 
     assertThat(lines)
         .filteredOn(line -> line.startsWith("warning"))
@@ -77,7 +77,7 @@ final class ZonesTextTest {
   void waitingWritesNameTheWayOut() {
     cluster.getCommitWaitBuilder().setRequired(1);
 
-    assertThat(StalledCommitsText.of(cluster.build()).getLast())
+    assertThat(Answers.listProblems(status.build()).getLast())
         .endsWith("primacy config set orders synchronous.other_zone=false");
   }
 }

@@ -1,5 +1,8 @@
 package dev.primacy.manager.agents;
 
+import static dev.primacy.manager.diagnostics.DiagnosticCode.AGENT_REFUSED;
+
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.events.LogLine;
 import dev.primacy.core.id.NodeId;
@@ -43,21 +46,27 @@ final class AgentRejection {
         .formatted(key.node(), key.cluster(), address);
   }
 
-  static String replaced(AgentReport report, String host, ClusterState state) {
-    return ("%s at %s was replaced: a newer host has joined under this name, at %s. The cluster ignores the old host, %s."
-            + " On the old host: systemctl disable --now primacy-agent. To use it again, see /usr/share/primacy/docs/guides/hosts.md")
-        .formatted(
-            report.node(),
-            host,
-            state.nodes().find(report.node()).orElseThrow().settings().address(),
-            report.memory().managesServer()
-                ? "whose agent keeps its PostgreSQL stopped and its data untouched"
-                : "whose PostgreSQL is only observed, so stop it yourself");
+  static Diagnostic replaced(AgentReport report, String host, ClusterState state) {
+    return AGENT_REFUSED.createFor(
+        report.node().name(),
+        "%s at %s was replaced: a newer host has joined under this name, at %s. The cluster ignores the old host, %s"
+            .formatted(
+                report.node(),
+                host,
+                state.nodes().find(report.node()).orElseThrow().settings().address(),
+                report.memory().managesServer()
+                    ? "whose agent keeps its PostgreSQL stopped and its data untouched"
+                    : "whose PostgreSQL is only observed, so stop it yourself"),
+        "on the old host: systemctl disable --now primacy-agent. To use it again, see /usr/share/primacy/docs/guides/hosts.md");
   }
 
-  static String duplicate(NodeId node, List<AgentStream> streams) {
-    return "%s has two agents, for the servers at %s, so it gets no orders and no failover. On the host that is a copy: systemctl disable --now primacy-agent"
-        .formatted(node, LogLine.listOf(streams.stream().map(AgentStream::describeHost).toList()));
+  static Diagnostic duplicate(NodeId node, List<AgentStream> streams) {
+    return AGENT_REFUSED.createFor(
+        node.name(),
+        "%s has two agents, for the servers at %s, so it gets no orders and no failover"
+            .formatted(
+                node, LogLine.listOf(streams.stream().map(AgentStream::describeHost).toList())),
+        "on the host that is a copy: systemctl disable --now primacy-agent");
   }
 
   static String foreign(AgentStreams.Key key, AgentReport report, OptionalLong wanted) {

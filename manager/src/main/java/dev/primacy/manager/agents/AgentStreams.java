@@ -1,13 +1,15 @@
 package dev.primacy.manager.agents;
 
+import static dev.primacy.manager.diagnostics.DiagnosticCode.AGENT_REFUSED;
+
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.AgentServiceGrpc;
 import dev.primacy.api.v1.CertificateStatus;
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.KeptRecord;
 import dev.primacy.api.v1.ManagerMessage;
-import dev.primacy.api.v1.NodeProblem;
 import dev.primacy.api.v1.NodeStanding;
 import dev.primacy.api.v1.PeerProbed;
 import dev.primacy.api.v1.ProbePeer;
@@ -34,6 +36,7 @@ import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.order.RecordCopy;
 import dev.primacy.manager.config.OtherManagers;
+import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.rpc.CallerCheck;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
@@ -202,16 +205,12 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   }
 
   /** Returns the agents that were lately refused, and those that claim the same node. */
-  public synchronized List<NodeProblem> refused(ClusterState state) {
-    List<NodeProblem> found = new ArrayList<>(refused.of(state));
+  public synchronized List<Diagnostic> refused(ClusterState state) {
+    List<Diagnostic> found = new ArrayList<>(refused.of(state));
     streamsOf(state.id())
         .forEach((node, all) -> {
           if (all.size() > 1) {
-            found.add(
-                NodeProblem.newBuilder()
-                    .setNode(node.name())
-                    .setProblem(AgentRejection.duplicate(node, all))
-                    .build());
+            found.add(AgentRejection.duplicate(node, all));
           }
         });
     return found;
@@ -479,7 +478,12 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
       case FOREIGN_DATA -> {
         close(stream, key);
         String reason = AgentRejection.foreign(key, report, state.systemId());
-        refused.addForeign(key, "the agent of %s was refused: %s".formatted(key.node(), reason));
+        refused.addForeign(
+            key,
+            AGENT_REFUSED.createFor(
+                key.node().name(),
+                "the agent of %s was refused: %s".formatted(key.node(), reason),
+                ""));
         stream.refuse(Refusal.Reason.FOREIGN_DATA, reason);
         yield false;
       }
@@ -488,8 +492,9 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
   /** The agent goes on running and connecting, so that it keeps its server stopped. */
   private void turnAway(AgentStream stream, Key key, AgentReport report, ClusterState state) {
-    String reason = AgentRejection.replaced(report, stream.describeHost(), state);
-    if (refused.addReplaced(key, reason)) {
+    Diagnostic replaced = AgentRejection.replaced(report, stream.describeHost(), state);
+    String reason = Diagnostics.describe(replaced);
+    if (refused.addReplaced(key, replaced)) {
       LOGGER.atWarn().addKeyValue("cluster", key.cluster()).log("{}", reason);
     }
     Order order = AgentAcceptance.orderForReplaced(state, report);
@@ -548,7 +553,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
       LOGGER
           .atError()
           .addKeyValue("cluster", key.cluster())
-          .log("{}", AgentRejection.duplicate(key.node(), all));
+          .log("{}", Diagnostics.describe(AgentRejection.duplicate(key.node(), all)));
     }
     post(key, all);
   }

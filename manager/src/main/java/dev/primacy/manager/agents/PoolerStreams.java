@@ -1,11 +1,13 @@
 package dev.primacy.manager.agents;
 
+import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_CANNOT_PAUSE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_DROPS_CLIENTS;
+
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.PoolerServiceGrpc;
 import dev.primacy.api.v1.PoolerStatus;
-import dev.primacy.api.v1.PreflightWarning;
-import dev.primacy.api.v1.PreflightWarningKind;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.control.TopologyBuilder;
@@ -77,20 +79,17 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
   }
 
   /** Returns what a switchover would cost the clients of the poolers. */
-  public List<PreflightWarning> warnings(ClusterId cluster) {
-    List<PreflightWarning> warnings = new ArrayList<>();
+  public List<Diagnostic> warnings(ClusterId cluster) {
+    List<Diagnostic> warnings = new ArrayList<>();
     for (Adapter adapter : live(cluster)) {
       boolean cannotPause =
           !adapter.report.getProblem().isEmpty() && adapter.report.getPausedFor() == 0;
       for (String text : adapter.report.getWarningsList()) {
+        String message = adapter.report.getName() + ": " + text;
         warnings.add(
-            PreflightWarning.newBuilder()
-                .setKind(
-                    cannotPause
-                        ? PreflightWarningKind.PREFLIGHT_WARNING_KIND_POOLER_CANNOT_PAUSE
-                        : PreflightWarningKind.PREFLIGHT_WARNING_KIND_POOLER)
-                .setFound(adapter.report.getName() + ": " + text)
-                .build());
+            cannotPause
+                ? POOLER_CANNOT_PAUSE.create(message, "repair the pooler, or stop its adapter")
+                : POOLER_DROPS_CLIENTS.create(message, ""));
       }
     }
     return warnings;

@@ -1,6 +1,6 @@
 package dev.primacy.manager.agents;
 
-import dev.primacy.api.v1.NodeProblem;
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.os.Deadline;
 import java.time.Duration;
@@ -16,17 +16,17 @@ final class RefusedAgents {
   private static final Duration REPLACED_SHOWN_FOR = Duration.ofSeconds(10);
   private static final int MOST = 100;
 
-  private record Refused(AgentStreams.Key agent, String reason, boolean isForeign) {}
+  private record Refused(AgentStreams.Key agent, Diagnostic reason, boolean isForeign) {}
 
   private final Map<Refused, Deadline> shownUntil = new LinkedHashMap<>();
 
-  synchronized void addForeign(AgentStreams.Key agent, String reason) {
+  synchronized void addForeign(AgentStreams.Key agent, Diagnostic reason) {
     shownUntil.keySet().removeIf(each -> each.isForeign() && each.agent().equals(agent));
     boolean _ = add(new Refused(agent, reason, true), FOREIGN_SHOWN_FOR);
   }
 
   /** Returns whether this refusal is news. */
-  synchronized boolean addReplaced(AgentStreams.Key agent, String reason) {
+  synchronized boolean addReplaced(AgentStreams.Key agent, Diagnostic reason) {
     return add(new Refused(agent, reason, false), REPLACED_SHOWN_FOR);
   }
 
@@ -35,7 +35,7 @@ final class RefusedAgents {
     return shownUntil.size() < MOST && shownUntil.put(refused, Deadline.in(time)) == null;
   }
 
-  synchronized List<NodeProblem> of(ClusterState state) {
+  synchronized List<Diagnostic> of(ClusterState state) {
     shownUntil.values().removeIf(Deadline::hasPassed);
     shownUntil
         .keySet()
@@ -45,11 +45,7 @@ final class RefusedAgents {
                 && (state.isObserved() || state.nodes().find(each.agent().node()).isPresent()));
     return shownUntil.keySet().stream()
         .filter(each -> each.agent().cluster().equals(state.id()))
-        .map(each ->
-            NodeProblem.newBuilder()
-                .setNode(each.agent().node().name())
-                .setProblem(each.reason())
-                .build())
+        .map(Refused::reason)
         .toList();
   }
 }

@@ -1,11 +1,10 @@
 package dev.primacy.manager.fences;
 
-import static dev.primacy.api.v1.FenceFindingLevel.FENCE_FINDING_LEVEL_OK;
-import static dev.primacy.api.v1.FenceFindingLevel.FENCE_FINDING_LEVEL_PROBLEM;
-import static dev.primacy.api.v1.FenceFindingLevel.FENCE_FINDING_LEVEL_WARNING;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.FENCE_IN_DOUBT;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.FENCE_READY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.FENCE_UNUSABLE;
 
-import dev.primacy.api.v1.FenceFinding;
-import dev.primacy.api.v1.FenceFindingLevel;
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.FenceTest;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.candidate.OperatorEvidence;
@@ -19,6 +18,7 @@ import dev.primacy.core.units.Amounts;
 import dev.primacy.core.units.Units;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.HostFences.Attempt;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -36,14 +36,14 @@ import java.util.TreeMap;
 public final class FenceFindings {
 
   private final ClusterView view;
-  private final List<FenceFinding> found = new ArrayList<>();
+  private final List<Diagnostic> found = new ArrayList<>();
 
   private FenceFindings(ClusterView view) {
     this.view = view;
   }
 
   /** Returns what this manager knows without running a command. */
-  public static List<FenceFinding> ofState(ClusterView view, Map<NodeId, ServerDetails> details) {
+  public static List<Diagnostic> ofState(ClusterView view, Map<NodeId, ServerDetails> details) {
     FenceFindings all = new FenceFindings(view);
     all.addWatchdogs(details);
     view.hostFences().timeouts().forEach(all::addAttempt);
@@ -51,14 +51,18 @@ public final class FenceFindings {
     return List.copyOf(all.found);
   }
 
-  public static List<FenceFinding> ofTests(
-      ClusterView view,
-      Map<NodeId, ServerDetails> details,
-      SortedMap<ManagerId, List<FenceTest>> tests) {
+  /** Returns what follows from the settings of the cluster and its hosts. */
+  public static List<Diagnostic> ofSettings(ClusterView view, Map<NodeId, ServerDetails> details) {
     FenceFindings all = new FenceFindings(view);
     all.addWatchdogs(details);
-    all.addTests(tests);
     all.addEstimate();
+    return List.copyOf(all.found);
+  }
+
+  public static List<Diagnostic> ofTests(
+      ClusterView view, SortedMap<ManagerId, List<FenceTest>> tests) {
+    FenceFindings all = new FenceFindings(view);
+    all.addTests(tests);
     return List.copyOf(all.found);
   }
 
@@ -73,19 +77,21 @@ public final class FenceFindings {
         if (lease.filter(LeaseTerms::needsWatchdog).isPresent()
             && !view.hostFences().hasCommand(node)) {
           add(
-              FENCE_FINDING_LEVEL_PROBLEM,
-              "%s has no usable watchdog, so a failover needs an operator if its host falls silent while commits wait for no standby; set agent.watchdog in its file, or failover.fence=lease"
-                  .formatted(node));
+              FENCE_UNUSABLE,
+              node,
+              "%s has no usable watchdog, so a failover needs an operator if its host falls silent while commits wait for no standby"
+                  .formatted(node),
+              "set agent.watchdog in its file, or failover.fence=lease");
         }
       } else if (lease.isEmpty()) {
         add(
-            view.state().policy().required() > 0
-                ? FENCE_FINDING_LEVEL_OK
-                : FENCE_FINDING_LEVEL_WARNING,
+            view.state().policy().required() > 0 ? FENCE_READY : FENCE_IN_DOUBT,
+            node,
             "the watchdog %s of %s is never armed, because this cluster uses no lease (docs/guides/fencing.md)"
-                .formatted(device, node));
+                .formatted(device, node),
+            "");
       } else {
-        add(FENCE_FINDING_LEVEL_OK, "the watchdog %s of %s %s".formatted(device, node, use(node)));
+        add(FENCE_READY, node, "the watchdog %s of %s %s".formatted(device, node, use(node)), "");
       }
     }
   }
@@ -112,26 +118,31 @@ public final class FenceFindings {
     switch (view.hostFences().attempts().get(node)) {
       case null ->
           add(
-              FENCE_FINDING_LEVEL_OK,
-              command + " runs if no other fence stops that node as primary");
+              FENCE_READY,
+              node,
+              command + " runs if no other fence stops that node as primary",
+              "");
       case Attempt.Running(MonoTime since) ->
           add(
-              FENCE_FINDING_LEVEL_WARNING,
+              FENCE_IN_DOUBT,
+              node,
               "%s has run for %d s, of at most %s"
                   .formatted(
-                      command, view.now().since(since).toSeconds(), Units.formatTime(timeout)));
+                      command, view.now().since(since).toSeconds(), Units.formatTime(timeout)),
+              "");
       case Attempt.Off _ when OperatorEvidence.isSeenAlive(view, node) ->
           add(
-              FENCE_FINDING_LEVEL_PROBLEM,
-              command
-                  + " confirmed that the host is off, but its server still answers; if that lasts, the command names another host");
-      case Attempt.Off _ ->
-          add(FENCE_FINDING_LEVEL_OK, command + " confirmed that the host is off");
+              FENCE_UNUSABLE,
+              node,
+              command + " confirmed that the host is off, but its server still answers",
+              "if that lasts, the command names another host");
+      case Attempt.Off _ -> add(FENCE_READY, node, command + " confirmed that the host is off", "");
       case Attempt.Failed(MonoTime at, String reason) ->
           add(
-              FENCE_FINDING_LEVEL_PROBLEM,
-              "%s failed %d s ago: %s; the leader's log has its output, and it is tried again"
-                  .formatted(command, view.now().since(at).toSeconds(), reason));
+              FENCE_UNUSABLE,
+              node,
+              "%s failed %d s ago: %s".formatted(command, view.now().since(at).toSeconds(), reason),
+              "the leader's log has its output, and it is tried again");
     }
   }
 
@@ -143,9 +154,11 @@ public final class FenceFindings {
       PrimaryEpoch last = view.state().primaryEpochs().getLast();
       if (last.mayBeAsync() && !last.isBoundByLease()) {
         add(
-            FENCE_FINDING_LEVEL_WARNING,
-            "%s may write %s until its fence command ends, more than failover.max_data_loss (%s), so a failover by that command needs an operator; raise the limit, or shorten the command's timeout"
-                .formatted(last.primary(), Amounts.bytes(unseen), Amounts.bytes(limit)));
+            FENCE_IN_DOUBT,
+            last.primary(),
+            "%s may write %s until its fence command ends, more than failover.max_data_loss (%s), so a failover by that command needs an operator"
+                .formatted(last.primary(), Amounts.bytes(unseen), Amounts.bytes(limit)),
+            "raise the limit, or shorten the command's timeout");
       }
     }
   }
@@ -164,8 +177,10 @@ public final class FenceFindings {
       SortedMap<ManagerId, FenceTest> byManager = byNode.remove(node.name());
       if (byManager == null) {
         add(
-            FENCE_FINDING_LEVEL_WARNING,
-            node + " has no fence command, unlike other nodes; add it to manager.fences");
+            FENCE_IN_DOUBT,
+            node,
+            node + " has no fence command, unlike other nodes",
+            "add it to manager.fences");
       } else {
         addTests(node, tests.keySet(), byManager);
       }
@@ -173,9 +188,10 @@ public final class FenceFindings {
     byNode
         .keySet()
         .forEach(name ->
-            add(
-                FENCE_FINDING_LEVEL_WARNING,
-                "manager.fences names %s, which is no node of this cluster".formatted(name)));
+            found.add(
+                FENCE_IN_DOUBT.create(
+                    "manager.fences names %s, which is no node of this cluster".formatted(name),
+                    "correct or remove that entry")));
   }
 
   private void addTests(NodeId node, Set<ManagerId> managers, Map<ManagerId, FenceTest> tests) {
@@ -185,32 +201,31 @@ public final class FenceFindings {
       String command = "the fence command of %s on manager %s".formatted(node, manager);
       if (test == null) {
         add(
-            FENCE_FINDING_LEVEL_PROBLEM,
-            command + " is missing; add it to manager.fences there, and restart that manager");
+            FENCE_UNUSABLE,
+            node,
+            command + " is missing",
+            "add it to manager.fences there, and restart that manager");
       } else if (!test.hasAgeSeconds()) {
-        add(
-            FENCE_FINDING_LEVEL_WARNING,
-            command + " is still being tested; check again in a moment");
+        add(FENCE_IN_DOUBT, node, command + " is still being tested", "check again in a moment");
       } else if (!test.getFailure().isEmpty()) {
         add(
-            FENCE_FINDING_LEVEL_PROBLEM,
-            "%s fails its test%s: %s; %s"
-                .formatted(
-                    command,
-                    age(List.of(test)),
-                    test.getFailure(),
-                    view.report(node).isPresent()
-                        ? "correct manager.fences there, or a failover may need an operator"
-                        : "if that host is off, switch it on"));
+            FENCE_UNUSABLE,
+            node,
+            "%s fails its test%s: %s".formatted(command, age(List.of(test)), test.getFailure()),
+            view.report(node).isPresent()
+                ? "correct manager.fences there, or a failover may need an operator"
+                : "if that host is off, switch it on");
       } else {
         working.add(manager);
       }
     }
     if (!working.isEmpty()) {
       add(
-          FENCE_FINDING_LEVEL_OK,
+          FENCE_READY,
+          node,
           "the fence command of %s works on %s, and says that the host is on%s"
-              .formatted(node, LogLine.listOf(working), age(tests.values())));
+              .formatted(node, LogLine.listOf(working), age(tests.values())),
+          "");
     }
   }
 
@@ -220,7 +235,7 @@ public final class FenceFindings {
     return seconds <= 1 ? "" : " (%d s ago; a newer test is under way)".formatted(seconds);
   }
 
-  private void add(FenceFindingLevel level, String sentence) {
-    found.add(FenceFinding.newBuilder().setLevel(level).setSentence(sentence).build());
+  private void add(DiagnosticCode code, NodeId node, String message, String remedy) {
+    found.add(code.createFor(node.name(), message, remedy));
   }
 }

@@ -24,11 +24,13 @@ import dev.primacy.core.events.LogLine;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.manager.config.BuildVersion;
 import dev.primacy.manager.config.ManagerSettings;
+import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.manager.rpc.ApiPort;
 import dev.primacy.manager.rpc.PortOpener;
 import dev.primacy.manager.rpc.RequestRouter;
+import dev.primacy.os.WallClock;
 import io.grpc.Server;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -367,11 +369,13 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
     @Override
     public void status(StatusRequest request, StreamObserver<StatusResponse> answer) {
       answer.onNext(
-          StatusResponse.newBuilder()
-              .setAnsweredBy(settings.id().name())
-              .setInsecureNetwork(settings.isExposed())
-              .addAllManagers(ManagerStatusMapper.ofWaiting(settings, why(), peers))
-              .build());
+          Diagnostics.addTo(
+              StatusResponse.newBuilder()
+                  .setAnsweredBy(settings.id().name())
+                  .setInsecureNetwork(settings.isExposed())
+                  .addAllManagers(ManagerStatusMapper.ofWaiting(settings, why(), peers))
+                  .build(),
+              WallClock.millis()));
       answer.onCompleted();
     }
   }

@@ -1,8 +1,6 @@
 package dev.primacy.manager.metrics;
 
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_BACKUP_VERIFIED_AGE;
-import static dev.primacy.metrics.ManagerMetric.CLUSTER_BACKUP_VERIFY_FAILED;
-import static dev.primacy.metrics.ManagerMetric.CLUSTER_BACKUP_VERIFY_OVERDUE;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_BEGUN_EPOCH;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_COMMIT_WAIT;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_DEGRADED;
@@ -22,7 +20,6 @@ import static dev.primacy.metrics.ManagerMetric.CLUSTER_SYNC_STANDBYS;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_SYNC_STANDBYS_STREAMING;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_VERDICT;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_WAITING;
-import static dev.primacy.metrics.ManagerMetric.CLUSTER_ZONE_PROMISE_BROKEN;
 import static dev.primacy.metrics.ManagerMetric.PAUSE_END;
 import static dev.primacy.metrics.ManagerMetric.PAUSE_START;
 
@@ -31,7 +28,6 @@ import dev.primacy.api.v1.Pause;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ClusterTopology;
-import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.decision.DisplayedNode;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
@@ -129,8 +125,6 @@ final class ClusterGauges {
   }
 
   private static void addBackup(GaugeReadings page, BackupStatus backup, String cluster) {
-    page.set(CLUSTER_BACKUP_VERIFY_FAILED, backup.getFailed(), cluster);
-    page.set(CLUSTER_BACKUP_VERIFY_OVERDUE, backup.getOverdue(), cluster);
     if (backup.hasSuccessAgeMillis()) {
       page.set(CLUSTER_BACKUP_VERIFIED_AGE, backup.getSuccessAgeMillis() / MILLIS, cluster);
     }
@@ -154,7 +148,6 @@ final class ClusterGauges {
     int required = primaryEpoch.rules().stream().mapToInt(r -> r.rule().required()).min().orElse(0);
     page.set(CLUSTER_RULE_REQUIRED, required, cluster);
     page.set(CLUSTER_DEGRADED, required < view.state().policy().required(), cluster);
-    page.set(CLUSTER_ZONE_PROMISE_BROKEN, new ZonePromise(view.state()).isBroken(), cluster);
     DurabilityRule active = activeRule(primaryEpoch);
     page.set(CLUSTER_SYNC_STANDBYS, active.syncStandbys().size(), cluster);
     view.runningPrimary()

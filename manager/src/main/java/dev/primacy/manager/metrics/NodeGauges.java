@@ -10,7 +10,6 @@ import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.ManagerMetric;
-import dev.primacy.wire.ArchiveFindings;
 import dev.primacy.wire.NodeStatusMapper;
 import java.util.Locale;
 import java.util.Map;
@@ -67,11 +66,7 @@ final class NodeGauges {
               primaryEpoch.filter(r -> ClusterGauges.activeRule(r).names(id)).isPresent();
           page.set(ManagerMetric.NODE_SYNC_STANDBY, acknowledges, cluster, name);
           page.set(ManagerMetric.NODE_REBUILD, node.rebuild().isPresent(), cluster, name);
-          page.set(
-              ManagerMetric.NODE_ARCHIVER_OFF,
-              new ArchiveFindings(view, details).archiverOff(id).isPresent(),
-              cluster,
-              name);
+
           shown
               .lag()
               .ifPresent(lag ->

@@ -1,33 +1,34 @@
 package dev.primacy.manager.operator;
 
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_ARCHIVE_AT_RISK;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_BACKUP_RUNNING;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_COLLATIONS_DIFFER;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_LONG_TRANSACTIONS;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_MISSING_EVERYWHERE;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_MISSING_ON_HOST;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_NOT_INSPECTED;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_PREPARED_TRANSACTIONS;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_SETTINGS_DIFFER;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_SLOTS_LOST;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_UNLOGGED_DATA;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_WRITES_AT_RISK;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.BACKUP_RUNNING;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.COLLATIONS_DIFFER;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.LONG_TRANSACTIONS;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.MISSING_EVERYWHERE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.MISSING_ON_HOST;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NOT_INSPECTED;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.PREPARED_TRANSACTIONS;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SETTINGS_DIFFER;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SLOTS_MISSING;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.UNLOGGED_DATA;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.WRITES_AT_RISK;
 
-import dev.primacy.api.v1.PreflightWarning;
-import dev.primacy.api.v1.PreflightWarningKind;
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerDetails;
-import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
+import dev.primacy.manager.diagnostics.ServerDiagnostics;
 import dev.primacy.monitor.ActivityInspector;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -44,7 +45,7 @@ final class PreflightWarnings {
   /** The old or new primary, with the activity on its server if its agent reported any. */
   record Inspected(NodeId node, Optional<ServerActivity> found) {}
 
-  private final List<PreflightWarning> warnings = new ArrayList<>();
+  private final List<Diagnostic> warnings = new ArrayList<>();
 
   private PreflightWarnings() {}
 
@@ -61,7 +62,7 @@ final class PreflightWarnings {
             .toList();
   }
 
-  static List<PreflightWarning> ofSwitchover(Inspected primary, Inspected target) {
+  static List<Diagnostic> ofSwitchover(Inspected primary, Inspected target) {
     PreflightWarnings all = new PreflightWarnings();
     all.addIfSilent(primary);
     all.addIfSilent(target);
@@ -70,15 +71,32 @@ final class PreflightWarnings {
     return List.copyOf(all.warnings);
   }
 
-  /** Warns if the target could not archive all that the primary leaves. */
-  static List<PreflightWarning> ofArchive(NodeId target, ServerDetails details) {
-    return details.getFindingsList().stream()
-        .filter(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_UNARCHIVED_WAL_NOT_KEPT)
-        .map(f -> warning(PREFLIGHT_WARNING_KIND_ARCHIVE_AT_RISK, target + ": " + f.getCause()))
+  /**
+   * Repeats what the agents have found about the archive and the logical slots, as far as this
+   * switchover would lose something.
+   */
+  static List<Diagnostic> findLosses(
+      ClusterId cluster, NodeId from, NodeId to, Map<NodeId, ServerDetails> details) {
+    return Stream.of(from, to)
+        .distinct()
+        .flatMap(node ->
+            details
+                .getOrDefault(node, ServerDetails.getDefaultInstance())
+                .getFindingsList()
+                .stream()
+                .filter(f ->
+                    switch (f.getKind()) {
+                      case SERVER_FINDING_KIND_LOGICAL_SLOT_AT_RISK -> !node.equals(to);
+                      case SERVER_FINDING_KIND_LOGICAL_SLOT_NOT_COPIED,
+                          SERVER_FINDING_KIND_UNARCHIVED_WAL_NOT_KEPT ->
+                          node.equals(to);
+                      default -> false;
+                    })
+                .map(f -> ServerDiagnostics.convert(cluster.name(), node.name(), f)))
         .toList();
   }
 
-  static List<PreflightWarning> ofFailover(
+  static List<Diagnostic> ofFailover(
       ClusterView view, Inspected primary, List<Inspected> standbys) {
     PreflightWarnings all = new PreflightWarnings();
     all.addIfSilent(primary);
@@ -91,32 +109,36 @@ final class PreflightWarnings {
   private void addIfSilent(Inspected node) {
     if (node.found().isEmpty()) {
       add(
-          PREFLIGHT_WARNING_KIND_NOT_INSPECTED,
+          NOT_INSPECTED,
+          node.node(),
           "the agent of %s did not answer in time, so its server was not checked"
-              .formatted(node.node()));
+              .formatted(node.node()),
+          "try again in a moment");
     }
   }
 
   private void addInterrupted(NodeId node, ServerActivity found) {
     if (found.getLongTransactions() > 0) {
       add(
-          PREFLIGHT_WARNING_KIND_LONG_TRANSACTIONS,
+          LONG_TRANSACTIONS,
           "%d transactions are older than %s (the oldest: %s) and will be cancelled"
               .formatted(
                   found.getLongTransactions(),
                   words(ActivityInspector.LONG_TRANSACTION),
-                  words(Duration.ofMillis(found.getOldestTransactionMillis()))));
+                  words(Duration.ofMillis(found.getOldestTransactionMillis()))),
+          "");
     }
     if (found.getPreparedTransactions() > 0) {
       add(
-          PREFLIGHT_WARNING_KIND_PREPARED_TRANSACTIONS,
-          "%d prepared transactions keep their locks; finish them on the new primary"
-              .formatted(found.getPreparedTransactions()));
+          PREPARED_TRANSACTIONS,
+          "%d prepared transactions keep their locks".formatted(found.getPreparedTransactions()),
+          "finish them on the new primary");
     }
     if (found.getBackups() > 0) {
       add(
-          PREFLIGHT_WARNING_KIND_BACKUP_RUNNING,
-          "%d running base backups of %s will be aborted".formatted(found.getBackups(), node));
+          BACKUP_RUNNING,
+          "%d running base backups of %s will be aborted".formatted(found.getBackups(), node),
+          "");
     }
   }
 
@@ -132,9 +154,11 @@ final class PreflightWarnings {
                 .toList();
     if (!differ.isEmpty()) {
       add(
-          PREFLIGHT_WARNING_KIND_COLLATIONS_DIFFER,
+          COLLATIONS_DIFFER,
+          target,
           "%s has another collation version in %s, so indexes on text may be wrong there"
-              .formatted(target, String.join(", ", differ)));
+              .formatted(target, String.join(", ", differ)),
+          "give all hosts the same version of the operating system");
     }
     List<String> lost =
         from.getReplicationSlotsList().stream()
@@ -142,9 +166,11 @@ final class PreflightWarnings {
             .toList();
     if (!lost.isEmpty()) {
       add(
-          PREFLIGHT_WARNING_KIND_SLOTS_LOST,
-          "%s lacks the replication slots %s, or the WAL that they need; as primary, it could not serve their readers; let the readers catch up"
-              .formatted(target, String.join(", ", lost)));
+          SLOTS_MISSING,
+          target,
+          "%s lacks the replication slots %s, or the WAL that they need; as primary, it could not serve their readers"
+              .formatted(target, String.join(", ", lost)),
+          "let the readers catch up");
     }
   }
 
@@ -170,10 +196,10 @@ final class PreflightWarnings {
     boolean stays = standbys.stream().allMatch(next -> next.node().equals(primary.node()));
     if (!unlogged.isEmpty() && !stays) {
       add(
-          PREFLIGHT_WARNING_KIND_UNLOGGED_DATA,
+          UNLOGGED_DATA,
           "on a new primary, unlogged tables are empty and unlogged sequences start again: "
-              + String.join(", ", unlogged)
-              + "; to keep one: alter table NAME set logged");
+              + String.join(", ", unlogged),
+          "to keep one: alter table NAME set logged");
     }
     standbys.forEach(standby -> addDifferences(primary, standby));
   }
@@ -189,17 +215,18 @@ final class PreflightWarnings {
                   .allMatch(other ->
                       other.getIncomplete() || other.getMissingList().containsAll(missing));
       add(
-          everywhere
-              ? PREFLIGHT_WARNING_KIND_MISSING_EVERYWHERE
-              : PREFLIGHT_WARNING_KIND_MISSING_ON_HOST,
-          "%s lacks %s; applications that need this fail there, so install it on that host"
-              .formatted(node.node(), some(missing)));
+          everywhere ? MISSING_EVERYWHERE : MISSING_ON_HOST,
+          node.node(),
+          "%s lacks %s; applications that need this fail there"
+              .formatted(node.node(), some(missing)),
+          "install it on that host");
     }
     if (inventory(node).getIncomplete()) {
       add(
-          PREFLIGHT_WARNING_KIND_NOT_INSPECTED,
-          "not all databases of %s could be checked in time; try again in a moment"
-              .formatted(node.node()));
+          NOT_INSPECTED,
+          node.node(),
+          "not all databases of %s could be checked in time".formatted(node.node()),
+          "try again in a moment");
     }
   }
 
@@ -210,9 +237,11 @@ final class PreflightWarnings {
           String other = there.getSettingsOrDefault(name, value);
           if (!other.equals(value)) {
             add(
-                PREFLIGHT_WARNING_KIND_SETTINGS_DIFFER,
-                "%s is '%s' on %s, but '%s' on the primary %s; make it the same on both hosts"
-                    .formatted(name, other, standby.node(), value, primary.node()));
+                SETTINGS_DIFFER,
+                standby.node(),
+                "%s: %s is '%s', but '%s' on the primary %s"
+                    .formatted(standby.node(), name, other, value, primary.node()),
+                "make it the same on both hosts");
           }
         });
     List<String> rules =
@@ -221,9 +250,11 @@ final class PreflightWarnings {
             .toList();
     if (!rules.isEmpty() && !there.getClientRulesList().isEmpty()) {
       add(
-          PREFLIGHT_WARNING_KIND_SETTINGS_DIFFER,
+          SETTINGS_DIFFER,
+          standby.node(),
           "%s lacks client rules (hba) of the primary %s, so it may refuse its clients: %s"
-              .formatted(standby.node(), primary.node(), some(rules)));
+              .formatted(standby.node(), primary.node(), some(rules)),
+          "give both hosts the same rules");
     }
   }
 
@@ -232,15 +263,18 @@ final class PreflightWarnings {
       if (primaryEpoch.newestRule().rule().names(id)
           && !view.state().nodes().find(id).orElseThrow().settings().acknowledge()) {
         add(
-            PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
+            WRITES_AT_RISK,
+            id,
             id
-                + " has acknowledge: false, but commits wait for it until another standby can replace it");
+                + " has acknowledge: false, but commits wait for it until another standby can replace it",
+            "");
       }
       if (view.isDelayed(id) && view.canAcknowledge(id) && view.state().policy().required() > 0) {
         add(
-            PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
-            id
-                + " gives up its recovery_min_apply_delay for a moment if writes wait for it; to forbid that, give it the tag acknowledge: false");
+            WRITES_AT_RISK,
+            id,
+            id + " gives up its recovery_min_apply_delay for a moment if writes wait for it",
+            "to forbid that, give it the tag acknowledge: false");
       }
     }
     addMissingFallback(view, primaryEpoch.primary());
@@ -264,9 +298,11 @@ final class PreflightWarnings {
         && state.policy().asyncFallback() instanceof AsyncFallbackPolicy.BySize
         && state.fallbackAfter().isEmpty()) {
       add(
-          PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
-          "%s cannot acknowledge commits, so writes stop while a synchronous standby is down: synchronous.fallback=auto means never in this cluster; to let writes go on without a standby: primacy config set %s synchronous.fallback=10s"
-              .formatted(String.join(", ", unable), state.id()));
+          WRITES_AT_RISK,
+          "%s cannot acknowledge commits, so writes stop while a synchronous standby is down: synchronous.fallback=auto means never in this cluster"
+              .formatted(String.join(", ", unable)),
+          "to let writes go on without a standby: primacy config set %s synchronous.fallback=10s"
+              .formatted(state.id()));
     }
   }
 
@@ -287,11 +323,11 @@ final class PreflightWarnings {
             .formatted(String.join(", ", all.subList(0, MAX_NAMED)), all.size() - MAX_NAMED);
   }
 
-  private void add(PreflightWarningKind kind, String found) {
-    warnings.add(warning(kind, found));
+  private void add(DiagnosticCode code, String message, String remedy) {
+    warnings.add(code.create(message, remedy));
   }
 
-  static PreflightWarning warning(PreflightWarningKind kind, String found) {
-    return PreflightWarning.newBuilder().setKind(kind).setFound(found).build();
+  private void add(DiagnosticCode code, NodeId node, String message, String remedy) {
+    warnings.add(code.createFor(node.name(), message, remedy));
   }
 }

@@ -3,10 +3,12 @@ package dev.primacy.manager.operator;
 import dev.primacy.api.v1.NodeReload;
 import dev.primacy.api.v1.ReloadRequest;
 import dev.primacy.api.v1.ReloadResponse;
+import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.manager.agents.AgentStreams;
 import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.diagnostics.ServerDiagnostics;
 import java.util.List;
 import java.util.Optional;
 
@@ -41,6 +43,12 @@ record ReloadHandler(ReplicatedClusters clusters, AgentStreams agents) {
                               ? "it is paused; to reload it by hand: select pg_reload_conf()"
                               : "its agent does not answer"))
               .setNode(node.name()));
+    }
+    for (NodeReload.Builder each : response.getNodesBuilderList()) {
+      for (ServerFinding finding : each.getFindingsList()) {
+        each.addDiagnostics(ServerDiagnostics.convert(state.id().name(), each.getNode(), finding));
+      }
+      each.clearFindings();
     }
     return response.build();
   }

@@ -1,11 +1,10 @@
 package dev.primacy.manager.operator;
 
 import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ExplainRequest;
 import dev.primacy.api.v1.ExplainResponse;
 import dev.primacy.api.v1.HistoryResponse;
-import dev.primacy.api.v1.NodeProblem;
-import dev.primacy.api.v1.PreflightWarning;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.ReplicatedLog;
@@ -23,16 +22,17 @@ import dev.primacy.manager.agents.PoolerStreams;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.fences.FenceFindings;
 import dev.primacy.manager.fences.FenceTests;
 import dev.primacy.manager.group.ManagerStatusMapper;
 import dev.primacy.manager.operator.PreflightWarnings.Inspected;
 import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.manager.rpc.CallerCheck;
+import dev.primacy.os.WallClock;
 import dev.primacy.tls.CertificateLimits;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.ClusterStatusMapper;
-import dev.primacy.wire.NodeStatusMapper;
 import dev.primacy.wire.OperationMapper;
 import java.util.List;
 import java.util.Optional;
@@ -52,16 +52,17 @@ public record StatusQueries(
     PeerManagers peers,
     AgentStreams agents,
     PoolerStreams poolers,
-    FenceTests fenceTests,
-    ClusterSummaries summaries) {
+    FenceTests fenceTests) {
 
   StatusResponse status(StatusRequest request) {
     if (request.getManagersOnly()) {
-      return managers().build();
+      return Diagnostics.addTo(managers().build(), WallClock.millis());
     }
-    StatusResponse all = status(request.getCluster(), CallerCheck.limits());
-    StatusResponse status = request.getInspect() ? inspected(all, request.getCluster()) : all;
-    return request.getSummarize() ? summaries.of(status) : status;
+    StatusResponse status =
+        request.getInspect()
+            ? inspect(request.getCluster(), CallerCheck.limits())
+            : status(request.getCluster(), CallerCheck.limits());
+    return request.getSummarize() ? ClusterSummaries.summarize(status) : status;
   }
 
   /**
@@ -69,6 +70,10 @@ public record StatusQueries(
    * within the limits.
    */
   public StatusResponse status(String cluster, CertificateLimits limits) {
+    return Diagnostics.addTo(collectFacts(cluster, limits).build(), WallClock.millis());
+  }
+
+  private StatusResponse.Builder collectFacts(String cluster, CertificateLimits limits) {
     StatusResponse.Builder response = managers();
     for (Snapshot snapshot : shown(cluster, limits)) {
       ClusterId id = snapshot.view().state().id();
@@ -76,7 +81,8 @@ public record StatusQueries(
           ClusterStatusMapper.of(snapshot.view(), snapshot.waiting(), agents.details(id))
               .toBuilder()
               .addAllPoolers(poolers.status(id))
-              .addAllRefusedAgents(agents.refused(snapshot.view().state()));
+              .addAllDiagnostics(FenceFindings.ofSettings(snapshot.view(), agents.details(id)))
+              .addAllDiagnostics(agents.refused(snapshot.view().state()));
       new AdoptionProgress(snapshot.view()).status().ifPresent(shown::setAdoption);
       snapshot.fault().ifPresent(shown::setControllerFault);
       response.addClusters(shown);
@@ -84,11 +90,11 @@ public record StatusQueries(
     }
     lost()
         .forEach((id, nodes) -> {
-          if (cluster.isEmpty() || id.name().equals(cluster)) {
+          if (cluster.isEmpty() ? limits.reaches(id.name()) : id.name().equals(cluster)) {
             response.addLost(ClusterStatusMapper.lost(id, nodes));
           }
         });
-    return response.build();
+    return response;
   }
 
   private StatusResponse.Builder managers() {
@@ -110,27 +116,27 @@ public record StatusQueries(
   }
 
   /** Also asks the agents what applications would lack on another primary, all clusters at once. */
-  private StatusResponse inspected(StatusResponse status, String cluster) {
-    StatusResponse.Builder response = status.toBuilder();
+  private StatusResponse inspect(String cluster, CertificateLimits limits) {
+    StatusResponse.Builder response = collectFacts(cluster, limits);
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var found =
           response.getClustersList().stream()
               .map(each -> clusters.snapshot(each.getName()).view())
               .map(view -> CompletableFuture.supplyAsync(() -> warnings(view), threads))
               .toList();
-      var tests = fenceTests.onAllManagers(cluster, CallerCheck.limits());
+      var tests = fenceTests.onAllManagers(cluster, limits);
       for (int i = 0; i < found.size(); i++) {
         ClusterStatus.Builder each = response.getClustersBuilder(i);
         ClusterView view = clusters.snapshot(each.getName()).view();
-        each.addAllWarnings(found.get(i).join())
+        each.addAllDiagnostics(found.get(i).join())
             .addAllZoneLosses(ZoneLosses.of(view, response.getManagersList()))
-            .addAllFences(FenceFindings.ofTests(view, agents.details(view.state().id()), tests));
+            .addAllDiagnostics(FenceFindings.ofTests(view, tests));
       }
     }
-    return response.build();
+    return Diagnostics.addTo(response.build(), WallClock.millis());
   }
 
-  private List<PreflightWarning> warnings(ClusterView view) {
+  private List<Diagnostic> warnings(ClusterView view) {
     List<NodeId> nodes = PreflightWarnings.toInspect(view);
     if (nodes.isEmpty() || view.state().isObserved()) {
       return List.of();
@@ -155,9 +161,7 @@ public record StatusQueries(
     view.judgement().evidence().stream().map(OperationMapper::write).forEach(response::addEvidence);
     response.addAllFences(FenceFindings.ofState(view, agents.details(view.state().id())));
     NoFailoverExplanation.of(view).ifPresent(response::setBestLeft);
-    view.state().nodes().ids().stream()
-        .flatMap(id -> nodeProblem(view, id).stream())
-        .forEach(response::addNodeProblems);
+
     operation(snapshot, request).map(OperationMapper::write).ifPresent(response::setOperation);
     return response.build();
   }
@@ -196,11 +200,6 @@ public record StatusQueries(
           }
         });
     return lost;
-  }
-
-  private Optional<NodeProblem> nodeProblem(ClusterView view, NodeId id) {
-    return NodeStatusMapper.problem(view, id)
-        .map(words -> NodeProblem.newBuilder().setNode(id.name()).setProblem(words).build());
   }
 
   private static Optional<OperationRecord> operation(Snapshot snapshot, ExplainRequest request) {

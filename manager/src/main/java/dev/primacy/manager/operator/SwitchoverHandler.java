@@ -1,8 +1,10 @@
 package dev.primacy.manager.operator;
 
+import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_CANNOT_PAUSE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.WRITES_AT_RISK;
+
 import dev.primacy.api.Refusal;
-import dev.primacy.api.v1.PreflightWarning;
-import dev.primacy.api.v1.PreflightWarningKind;
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFindingKind;
@@ -41,10 +43,10 @@ final class SwitchoverHandler {
   // A standby whose replay is delayed by so much does not catch up while a command waits.
   private static final Duration LASTING_DELAY = Duration.ofMinutes(1);
 
-  private static final PreflightWarning NOBODY_LEFT =
-      PreflightWarnings.warning(
-          PreflightWarningKind.PREFLIGHT_WARNING_KIND_WRITES_AT_RISK,
-          "writes would not continue, because too few other nodes run with acknowledge: true");
+  private static final Diagnostic NOBODY_LEFT =
+      WRITES_AT_RISK.create(
+          "writes would not continue, because too few other nodes run with acknowledge: true",
+          "start or add such a standby first");
 
   /**
    * Asks the agents of these nodes for backups, long transactions and other activity that a
@@ -58,14 +60,14 @@ final class SwitchoverHandler {
   private final Inquiry inquiry;
   private final Function<ClusterId, Map<NodeId, ServerDetails>> details;
   private final ConnectionTrials trials;
-  private final Function<ClusterId, List<PreflightWarning>> poolerWarnings;
+  private final Function<ClusterId, List<Diagnostic>> poolerWarnings;
 
   SwitchoverHandler(
       ReplicatedClusters clusters,
       Inquiry inquiry,
       Function<ClusterId, Map<NodeId, ServerDetails>> details,
       ConnectionTrials.Agents agents,
-      Function<ClusterId, List<PreflightWarning>> poolerWarnings) {
+      Function<ClusterId, List<Diagnostic>> poolerWarnings) {
     this.clusters = clusters;
     this.inquiry = inquiry;
     this.details = details;
@@ -133,12 +135,12 @@ final class SwitchoverHandler {
         .filter(w -> preventsPause(w) && !wanted.isForShutdown())
         .forEach(w ->
             findings.add(
-                new SwitchoverPreflight.Finding(Check.POOLERS_CAN_PAUSE, false, w.getFound())));
+                new SwitchoverPreflight.Finding(Check.POOLERS_CAN_PAUSE, false, w.getMessage())));
     return findings.stream().map(f -> finding(f, needsOperator(view, wanted.to(), f))).toList();
   }
 
-  private static boolean preventsPause(PreflightWarning warning) {
-    return warning.getKind() == PreflightWarningKind.PREFLIGHT_WARNING_KIND_POOLER_CANNOT_PAUSE;
+  private static boolean preventsPause(Diagnostic warning) {
+    return POOLER_CANNOT_PAUSE.matches(warning);
   }
 
   private boolean needsOperator(ClusterView view, NodeId to, SwitchoverPreflight.Finding finding) {
@@ -233,15 +235,13 @@ final class SwitchoverHandler {
    * Returns warnings about other activity on both servers. Only a dry run asks for them, because a
    * request does not wait for answers of agents.
    */
-  private List<PreflightWarning> warnings(ClusterId cluster, NodeId from, NodeId to) {
+  private List<Diagnostic> warnings(ClusterId cluster, NodeId from, NodeId to) {
     List<Optional<ServerActivity>> found = inquiry.of(cluster, List.of(from, to));
-    List<PreflightWarning> all =
+    List<Diagnostic> all =
         new ArrayList<>(
             PreflightWarnings.ofSwitchover(
                 new Inspected(from, found.getFirst()), new Inspected(to, found.getLast())));
-    all.addAll(
-        PreflightWarnings.ofArchive(
-            to, details.apply(cluster).getOrDefault(to, ServerDetails.getDefaultInstance())));
+    all.addAll(PreflightWarnings.findLosses(cluster, from, to, details.apply(cluster)));
     return all;
   }
 }

@@ -2,7 +2,6 @@ package dev.primacy.manager.rpc;
 
 import com.google.protobuf.Message;
 import dev.primacy.api.Refusal;
-import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.api.v1.ConfigurationSetting;
 import dev.primacy.api.v1.GetConfigurationResponse;
 import dev.primacy.api.v1.GetTopologyRequest;
@@ -13,6 +12,7 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
 import dev.primacy.core.document.ConfigurationDiff;
+import dev.primacy.manager.diagnostics.CertificateDiagnostics;
 import dev.primacy.tls.CertificateLimits;
 import java.util.List;
 import java.util.Optional;
@@ -57,21 +57,20 @@ public record LimitedAnswers(CertificateLimits limits) {
         .addAllClusters(reached(status.getClustersList(), each -> each.getName()))
         .clearSummaries()
         .addAllSummaries(reached(status.getSummariesList(), each -> each.getName()))
+        .clearDiagnostics()
+        .addAllDiagnostics(
+            status.getDiagnosticsList().stream()
+                .filter(each -> each.getCluster().isEmpty() || limits.reaches(each.getCluster()))
+                .toList())
         .clearLost()
         .addAllLost(reached(status.getLostList(), each -> each.getName()))
         .clearCertificates()
         .addAllCertificates(
             status.getCertificatesList().stream()
-                .filter(each -> clusterOf(each).map(limits::reaches).orElse(true))
+                .filter(each ->
+                    CertificateDiagnostics.findCluster(each).map(limits::reaches).orElse(true))
                 .toList())
         .build();
-  }
-
-  /** Returns the cluster of an agent's certificate; empty for a manager's. */
-  public static Optional<String> clusterOf(CertificateStatus certificate) {
-    return Optional.of(certificate.getHolder())
-        .filter(holder -> !holder.startsWith("manager "))
-        .map(holder -> holder.replaceFirst("^agent ", "").split("/", 2)[0]);
   }
 
   /** The requests about the managers and about certificates belong to no cluster. */

@@ -27,6 +27,7 @@ import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.manager.CallingAgent;
 import dev.primacy.manager.control.FakeLog;
+import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.rpc.LoopbackServer;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
@@ -202,7 +203,7 @@ final class AgentStreamsTest {
     assertThat(next())
         .as("a control loop that has just started may have missed it")
         .isEqualTo(new ControllerInput.Connection(new NodeId("b"), true, true));
-    assertThat(streams.refused(state).getFirst().getProblem())
+    assertThat(Diagnostics.describe(streams.refused(state).getFirst()))
         .contains("host1:5432", "host2:5432", "127.0.0.1");
   }
 
@@ -225,7 +226,8 @@ final class AgentStreamsTest {
 
     assertThat(old.refusal().message()).contains("was replaced", "host1:5432", "host2:5432");
     assertThat(old.orders()).extracting(Order::goal).containsExactly(new Goal.Stopped());
-    assertThat(streams.refused(state).getFirst().getProblem()).isEqualTo(old.refusal().message());
+    assertThat(Diagnostics.describe(streams.refused(state).getFirst()))
+        .isEqualTo(old.refusal().message());
     assertThat(inbox).isEmpty();
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.LagTimes;
 import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.LogStatus.Role;
 import dev.primacy.core.cluster.Policy;
@@ -19,8 +20,10 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
+import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
+import dev.primacy.wire.ClusterStatusMapper;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -134,9 +137,11 @@ final class ManagerGaugesTest {
   void aRuleThatNamesThePrimarysZoneBreaksThePromise() {
     ClusterBuilder zoned =
         aCluster(Policy.QUORUM.withOtherZone(true)).withPrimary("a").withStandby("b");
-    String metric = "primacy_cluster_zone_promise_broken";
-    assertThat(page(Role.LEADER, zoned.inZones("x y")).value(metric, CLUSTER)).isZero();
-    assertThat(page(Role.LEADER, zoned.inZones("x x")).value(metric, CLUSTER)).isEqualTo(1);
+    assertThat(page(Role.LEADER, zoned.inZones("x y")).of("primacy_diagnostic"))
+        .noneMatch(series -> series.contains("zone"));
+    assertThat(page(Role.LEADER, zoned.inZones("x x")).of("primacy_diagnostic"))
+        .anyMatch(series -> series.matches(".*zone_promise_broken.*severity=\"problem\".*"));
+    assertThat(page(Role.FOLLOWER, zoned).of("primacy_diagnostic")).isEmpty();
   }
 
   @Test
@@ -239,8 +244,13 @@ final class ManagerGaugesTest {
             OptionalLong.of(250));
     LogStatus status = new LogStatus(role, 7, Optional.empty(), 41, 40, List.of(peer), -1, true);
     Metrics metrics = Metrics.ofManager("m1");
+    StatusResponse facts =
+        StatusResponse.newBuilder()
+            .addClusters(ClusterStatusMapper.of(snapshot.view(), snapshot.waiting(), details))
+            .build();
     metrics.gauges(
-        new ManagerGauges(() -> status, () -> snapshots, _ -> details, () -> ViewBuilder.NOW));
+        new ManagerGauges(() -> status, () -> snapshots, _ -> details, () -> ViewBuilder.NOW)
+            .andThen(new DiagnosticGauges(() -> status, () -> Diagnostics.addTo(facts, 0))));
     return Page.read(metrics.page());
   }
 }

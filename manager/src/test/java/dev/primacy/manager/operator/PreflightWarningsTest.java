@@ -1,26 +1,28 @@
 package dev.primacy.manager.operator;
 
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_BACKUP_RUNNING;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_COLLATIONS_DIFFER;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_LONG_TRANSACTIONS;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_MISSING_EVERYWHERE;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_MISSING_ON_HOST;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_NOT_INSPECTED;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_PREPARED_TRANSACTIONS;
-import static dev.primacy.api.v1.PreflightWarningKind.PREFLIGHT_WARNING_KIND_SLOTS_LOST;
-import static dev.primacy.manager.operator.PreflightWarnings.warning;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.BACKUP_RUNNING;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.COLLATIONS_DIFFER;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.LONG_TRANSACTIONS;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.MISSING_EVERYWHERE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.MISSING_ON_HOST;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NOT_INSPECTED;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.PREPARED_TRANSACTIONS;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SLOTS_MISSING;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.api.v1.PreflightWarning;
-import dev.primacy.api.v1.PreflightWarningKind;
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.ServerInventory;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
+import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.operator.PreflightWarnings.Inspected;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -28,15 +30,18 @@ import org.junit.jupiter.api.Test;
 final class PreflightWarningsTest {
   private static final ServerActivity QUIET = ServerActivity.getDefaultInstance();
 
-  private static List<PreflightWarning> warnings(ServerActivity primary, ServerActivity target) {
+  private static List<Diagnostic> warnings(ServerActivity primary, ServerActivity target) {
     return PreflightWarnings.ofSwitchover(
         new Inspected(new NodeId("a"), Optional.of(primary)),
         new Inspected(new NodeId("b"), Optional.of(target)));
   }
 
   private static void says(
-      ServerActivity primary, ServerActivity target, PreflightWarningKind kind, String words) {
-    assertThat(warnings(primary, target)).containsExactly(warning(kind, words));
+      ServerActivity primary, ServerActivity target, DiagnosticCode kind, String words) {
+    assertThat(warnings(primary, target))
+        .allMatch(kind::matches)
+        .map(Diagnostics::describe)
+        .containsExactly(words);
   }
 
   private static ServerActivity burdened(long old, Duration oldest, long prepared, long backups) {
@@ -71,7 +76,7 @@ final class PreflightWarningsTest {
     says(
         burdened(3, Duration.ofSeconds(754), 0, 0),
         QUIET,
-        PREFLIGHT_WARNING_KIND_LONG_TRANSACTIONS,
+        LONG_TRANSACTIONS,
         "3 transactions are older than 60 s (the oldest: 12 min) and will be cancelled");
   }
 
@@ -80,22 +85,31 @@ final class PreflightWarningsTest {
     says(
         burdened(0, Duration.ZERO, 2, 0),
         QUIET,
-        PREFLIGHT_WARNING_KIND_PREPARED_TRANSACTIONS,
+        PREPARED_TRANSACTIONS,
         "2 prepared transactions keep their locks; finish them on the new primary");
   }
 
   @Test
-  void aTargetThatLacksUnarchivedWalIsNamed() {
+  void namesUnarchivedWalAndLogicalSlotsThatWouldBeLost() {
     ServerDetails.Builder details = ServerDetails.newBuilder();
     details.addFindingsBuilder().setKind(ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING);
     details
         .addFindingsBuilder()
         .setKind(ServerFindingKind.SERVER_FINDING_KIND_UNARCHIVED_WAL_NOT_KEPT)
         .setCause("it lacks 3 WAL files");
+    details
+        .addFindingsBuilder()
+        .setKind(ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_AT_RISK)
+        .setCause("cdc would be lost");
 
-    assertThat(PreflightWarnings.ofArchive(new NodeId("b"), details.build()))
-        .extracting(PreflightWarning::getFound)
-        .containsExactly("b: it lacks 3 WAL files");
+    assertThat(
+            PreflightWarnings.findLosses(
+                new ClusterId("c"),
+                new NodeId("a"),
+                new NodeId("b"),
+                Map.of(new NodeId("a"), details.build(), new NodeId("b"), details.build())))
+        .extracting(Diagnostics::describe)
+        .containsExactly("a: cdc would be lost", "b: it lacks 3 WAL files");
   }
 
   @Test
@@ -103,7 +117,7 @@ final class PreflightWarningsTest {
     says(
         burdened(0, Duration.ZERO, 0, 1),
         QUIET,
-        PREFLIGHT_WARNING_KIND_BACKUP_RUNNING,
+        BACKUP_RUNNING,
         "1 running base backups of a will be aborted");
   }
 
@@ -112,9 +126,9 @@ final class PreflightWarningsTest {
     says(
         with(Map.of("app", "2.36", "old", "2.36", "gone", "2.36"), List.of()),
         with(Map.of("app", "2.31", "old", "2.36"), List.of()),
-        PREFLIGHT_WARNING_KIND_COLLATIONS_DIFFER,
+        COLLATIONS_DIFFER,
         "b has another collation version in app (2.31 instead of 2.36), so indexes on"
-            + " text may be wrong there");
+            + " text may be wrong there; give all hosts the same version of the operating system");
   }
 
   @Test
@@ -122,7 +136,7 @@ final class PreflightWarningsTest {
     says(
         with(Map.of(), List.of("cdc", "kept", "search")),
         with(Map.of(), List.of("kept")),
-        PREFLIGHT_WARNING_KIND_SLOTS_LOST,
+        SLOTS_MISSING,
         "b lacks the replication slots cdc, search, or the WAL that they need; as primary, it could not serve their readers; let the readers catch up");
   }
 
@@ -133,9 +147,8 @@ final class PreflightWarningsTest {
             PreflightWarnings.ofSwitchover(
                 new Inspected(new NodeId("a"), found),
                 new Inspected(new NodeId("b"), Optional.empty())))
-        .extracting(PreflightWarning::getKind)
-        .containsExactly(
-            PREFLIGHT_WARNING_KIND_NOT_INSPECTED, PREFLIGHT_WARNING_KIND_BACKUP_RUNNING);
+        .extracting(each -> DiagnosticCode.valueOf(each.getCode().toUpperCase(Locale.ROOT)))
+        .containsExactly(NOT_INSPECTED, BACKUP_RUNNING);
   }
 
   private static Inspected node(String name, String ssl, String rule, String... missing) {
@@ -152,15 +165,15 @@ final class PreflightWarningsTest {
   void aMissingLibraryCountsAgainstAHostOnlyIfAnotherHasIt() {
     Inspected lacking = node("b", "on", "all", "the library postgis");
     assertThat(PreflightWarnings.ofSwitchover(node("a", "on", "all"), lacking))
-        .extracting(PreflightWarning::getKind)
-        .containsExactly(PREFLIGHT_WARNING_KIND_MISSING_ON_HOST);
+        .extracting(each -> DiagnosticCode.valueOf(each.getCode().toUpperCase(Locale.ROOT)))
+        .containsExactly(MISSING_ON_HOST);
     assertThat(PreflightWarnings.ofSwitchover(lacking, node("a", "on", "all")))
-        .extracting(PreflightWarning::getKind)
-        .containsExactly(PREFLIGHT_WARNING_KIND_MISSING_ON_HOST);
+        .extracting(each -> DiagnosticCode.valueOf(each.getCode().toUpperCase(Locale.ROOT)))
+        .containsExactly(MISSING_ON_HOST);
     assertThat(
             PreflightWarnings.ofSwitchover(node("a", "on", "all", "the library postgis"), lacking))
-        .extracting(PreflightWarning::getKind)
-        .containsOnly(PREFLIGHT_WARNING_KIND_MISSING_EVERYWHERE);
+        .extracting(each -> DiagnosticCode.valueOf(each.getCode().toUpperCase(Locale.ROOT)))
+        .containsOnly(MISSING_EVERYWHERE);
   }
 
   @Test
@@ -168,10 +181,10 @@ final class PreflightWarningsTest {
     assertThat(
             PreflightWarnings.ofSwitchover(
                 node("a", "on", "host shop"), node("b", "off", "host crm")))
-        .extracting(PreflightWarning::getFound)
+        .extracting(Diagnostics::describe)
         .satisfiesExactly(
-            ssl -> assertThat(ssl).startsWith("ssl is 'off' on b, but 'on' on the primary a"),
-            rule -> assertThat(rule).startsWith("b lacks client rules").endsWith("host shop"));
+            ssl -> assertThat(ssl).startsWith("b: ssl is 'off', but 'on' on the primary a"),
+            rule -> assertThat(rule).startsWith("b lacks client rules").contains("host shop"));
   }
 
   @Test
@@ -179,8 +192,7 @@ final class PreflightWarningsTest {
     Inspected late = new Inspected(new NodeId("a"), Optional.empty());
 
     assertThat(PreflightWarnings.ofSwitchover(late, node("b", "on", "all", "a locale")))
-        .extracting(PreflightWarning::getKind)
-        .containsExactly(
-            PREFLIGHT_WARNING_KIND_NOT_INSPECTED, PREFLIGHT_WARNING_KIND_MISSING_ON_HOST);
+        .extracting(each -> DiagnosticCode.valueOf(each.getCode().toUpperCase(Locale.ROOT)))
+        .containsExactly(NOT_INSPECTED, MISSING_ON_HOST);
   }
 }

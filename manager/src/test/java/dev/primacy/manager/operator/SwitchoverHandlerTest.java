@@ -1,10 +1,12 @@
 package dev.primacy.manager.operator;
 
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.BACKUP_RUNNING;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NOT_INSPECTED;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_CANNOT_PAUSE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.api.v1.PreflightWarning;
-import dev.primacy.api.v1.PreflightWarningKind;
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFinding;
@@ -19,8 +21,10 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.ProbeResult.Answer;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.manager.control.FakeLog;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -36,7 +40,7 @@ final class SwitchoverHandlerTest {
   private List<Optional<ServerActivity>> found =
       List.of(Optional.of(BACKUP), Optional.of(ServerActivity.getDefaultInstance()));
 
-  private List<PreflightWarning> poolers = List.of();
+  private List<Diagnostic> poolers = List.of();
   private Answer connection = Answer.ANSWERED;
   private Map<NodeId, ServerDetails> details = Map.of();
 
@@ -66,8 +70,8 @@ final class SwitchoverHandlerTest {
   void aDryRunTellsWhatTheMoveCosts() {
     SwitchoverResponse answer = request(true);
     assertThat(answer.getWarningsList())
-        .extracting(PreflightWarning::getKind)
-        .containsExactly(PreflightWarningKind.PREFLIGHT_WARNING_KIND_BACKUP_RUNNING);
+        .extracting(each -> DiagnosticCode.valueOf(each.getCode().toUpperCase(Locale.ROOT)))
+        .containsExactly(BACKUP_RUNNING);
     assertThat(answer.getOperation()).isZero();
     assertThat(asked).containsExactly(new NodeId("a"), new NodeId("b"));
   }
@@ -118,18 +122,13 @@ final class SwitchoverHandlerTest {
   void aSilentNodeCausesAWarning() {
     found = List.of(Optional.empty(), Optional.empty());
     assertThat(request(true).getWarningsList())
-        .extracting(PreflightWarning::getKind)
-        .containsExactly(
-            PreflightWarningKind.PREFLIGHT_WARNING_KIND_NOT_INSPECTED,
-            PreflightWarningKind.PREFLIGHT_WARNING_KIND_NOT_INSPECTED);
+        .extracting(each -> DiagnosticCode.valueOf(each.getCode().toUpperCase(Locale.ROOT)))
+        .containsExactly(NOT_INSPECTED, NOT_INSPECTED);
   }
 
   @Test
   void aPoolerThatCannotPauseIsAnObstacleButNotForAShutdown() {
-    poolers =
-        List.of(
-            PreflightWarnings.warning(
-                PreflightWarningKind.PREFLIGHT_WARNING_KIND_POOLER_CANNOT_PAUSE, "no login"));
+    poolers = List.of(POOLER_CANNOT_PAUSE.create("no login", "log in"));
     assertThat(obstacle().getFound()).isEqualTo("no login");
     var shutdown =
         SwitchoverRequest.newBuilder()

@@ -138,7 +138,7 @@ class PgBouncerIT {
       write(session);
 
       assertThat(cluster.wouldSwitchover(CLUSTER.testbed().standby(_ -> true)).getWarningsList())
-          .anyMatch(warning -> warning.getFound().contains("sessions is in session mode"));
+          .anyMatch(warning -> warning.getMessage().contains("sessions is in session mode"));
       assertThat(switchOver().getOutcome()).isEqualTo(Outcome.OUTCOME_CONFIRMED);
       write(slow);
       assertThatThrownBy(() -> write(session)).isInstanceOf(SQLException.class);

@@ -1,24 +1,30 @@
-package dev.primacy.cli.output;
+package dev.primacy.manager.diagnostics;
 
+import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_DELAYED;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.FailoverBudget;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Tells operators for how long failovers are delayed, and why. It is empty if they are not. */
-public final class FailoverDelayText {
+/** Tells operators for how long failovers are delayed, and why. */
+final class FailoverDelayDiagnostics {
 
-  private FailoverDelayText() {}
+  private FailoverDelayDiagnostics() {}
 
-  static boolean isDelayed(FailoverBudget budget) {
+  private static boolean isDelayed(FailoverBudget budget) {
     return budget.getSilenceDelayMillis() > 0
         || budget.getCrashDelayMillis() > 0
         || budget.getDelayLeftMillis() > 0;
   }
 
-  public static List<String> of(String cluster, String primary, FailoverBudget budget) {
+  static void addTo(List<Diagnostic> found, ClusterStatus cluster) {
+    FailoverBudget budget = cluster.getFailoverBudget();
+    String primary = cluster.getPrimary();
     if (!isDelayed(budget)) {
-      return List.of();
+      return;
     }
     List<String> lines = new ArrayList<>();
     lines.add(cause(budget));
@@ -37,10 +43,12 @@ public final class FailoverDelayText {
           "if %s stops answering, writes wait %d s before a standby takes over"
               .formatted(primary, seconds(budget.getSilenceDelayMillis())));
     }
-    lines.add(
-        "this ends when a primary lasts %d min; to end it now: primacy resume %s"
-            .formatted(Duration.ofMillis(budget.getCalmMillis()).toMinutes(), cluster));
-    return lines;
+    found.add(
+        FAILOVER_DELAYED.create(
+            String.join("; ", lines),
+            "this ends when a primary lasts %d min; to end it now: primacy resume %s"
+                .formatted(
+                    Duration.ofMillis(budget.getCalmMillis()).toMinutes(), cluster.getName())));
   }
 
   private static String cause(FailoverBudget budget) {

@@ -1,6 +1,13 @@
-package dev.primacy.cli.output;
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_LOSS_HARMFUL;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_LOSS_HARMLESS;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_MISSING;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_PROMISE_BROKEN;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_UNKNOWN;
 
 import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.NodeStatus;
@@ -11,28 +18,38 @@ import java.util.List;
 import java.util.Optional;
 
 /** Tells operators whether commits reach another zone, and what the loss of each zone would do. */
-final class ZonesText {
-  private ZonesText() {}
+final class ZoneDiagnostics {
+  private ZoneDiagnostics() {}
 
-  /** Returns what breaks {@code synchronous.other_zone} now, or would stop writes under it. */
-  static List<String> problems(ClusterStatus cluster) {
-    List<String> lines = new ArrayList<>();
+  static void addTo(List<Diagnostic> found, ClusterStatus cluster, List<ManagerStatus> managers) {
     if (cluster.getDurability().getZonePromiseBroken()) {
-      lines.add(
-          "synchronous.other_zone is not in force, so %s. It is in force as soon as a standby in another zone has caught up; start or add one"
-              .formatted(
-                  cluster.getDurability().getRequired() == 0
+      found.add(
+          ZONE_PROMISE_BROKEN.create(
+              "synchronous.other_zone is not in force, so "
+                  + (cluster.getDurability().getRequired() == 0
                       ? "commits wait for no standby, and the loss of the primary alone can lose them"
-                      : "the loss of the primary's zone can lose commits"));
+                      : "the loss of the primary's zone can lose commits"),
+              "start or add a standby in another zone, and let it catch up"));
     }
     if (cluster.getPolicy().getOtherZone()) {
       for (String node : nodesWithoutZone(cluster)) {
-        lines.add(
-            "%s has no zone, so no commit may wait for it, and as the primary it could not commit. Set agent.tags.zone on its host, then: primacy reload %s"
-                .formatted(node, cluster.getName()));
+        found.add(
+            ZONE_MISSING.createFor(
+                node,
+                node
+                    + " has no zone, so no commit may wait for it, and as the primary it could not commit",
+                "set agent.tags.zone on its host, then: primacy reload " + cluster.getName()));
       }
     }
-    return lines;
+    int size = managers.size();
+    for (ZoneLoss loss : cluster.getZoneLossesList()) {
+      found.add(
+          (isHarmless(loss, size) ? ZONE_LOSS_HARMLESS : ZONE_LOSS_HARMFUL)
+              .create(describeLoss(loss, size), remedies(cluster, loss, size)));
+    }
+    unplaced(cluster, managers)
+        .ifPresent(message ->
+            found.add(ZONE_UNKNOWN.create(message, "set agent.tags.zone or manager.zone")));
   }
 
   /** Returns the way out while commits wait for another zone. */
@@ -48,7 +65,7 @@ final class ZonesText {
   }
 
   /** Names those for which the lines on the loss of each zone may be wrong. */
-  static Optional<String> unplaced(ClusterStatus cluster, List<ManagerStatus> managers) {
+  private static Optional<String> unplaced(ClusterStatus cluster, List<ManagerStatus> managers) {
     List<String> names = new ArrayList<>(nodesWithoutZone(cluster));
     managers.stream()
         .filter(m -> m.getZone().isEmpty() && m.getRole() != ManagerRole.MANAGER_ROLE_UNREACHABLE)
@@ -56,7 +73,7 @@ final class ZonesText {
     return names.isEmpty() || cluster.getZoneLossesCount() == 0
         ? Optional.empty()
         : Optional.of(
-            "no zone is known for %s, so the loss of a zone may do more harm than shown; set agent.tags.zone or manager.zone"
+            "no zone is known for %s, so the loss of a zone may do more harm than shown"
                 .formatted(String.join(", ", names)));
   }
 
@@ -67,7 +84,7 @@ final class ZonesText {
         .toList();
   }
 
-  static boolean isHarmless(ZoneLoss loss, int managers) {
+  private static boolean isHarmless(ZoneLoss loss, int managers) {
     return (loss.getOutcome() == ZoneLossOutcome.ZONE_LOSS_OUTCOME_WRITES_CONTINUE
             || loss.getOutcome() == ZoneLossOutcome.ZONE_LOSS_OUTCOME_FAILOVER)
         && !loss.getCommitsAtRisk()
@@ -78,8 +95,8 @@ final class ZonesText {
     return 2 * loss.getManagersLeft() > managers;
   }
 
-  static String of(ClusterStatus cluster, ZoneLoss loss, int managers) {
-    return "if zone %s is lost, %s; %s; %d of %d managers are left%s%s"
+  private static String describeLoss(ZoneLoss loss, int managers) {
+    return "if zone %s is lost, %s; %s; %d of %d managers are left%s"
         .formatted(
             loss.getZone(),
             writes(loss),
@@ -88,8 +105,7 @@ final class ZonesText {
                 : "no acknowledged commit is lost",
             loss.getManagersLeft(),
             managers,
-            keepsMajority(loss, managers) ? "" : ", too few for a failover",
-            remedies(cluster, loss, managers));
+            keepsMajority(loss, managers) ? "" : ", too few for a failover");
   }
 
   private static String writes(ZoneLoss loss) {
@@ -108,20 +124,20 @@ final class ZonesText {
   }
 
   private static String remedies(ClusterStatus cluster, ZoneLoss loss, int managers) {
-    StringBuilder text = new StringBuilder();
+    List<String> steps = new ArrayList<>();
     if (loss.getCommitsAtRisk() && !cluster.getPolicy().getOtherZone()) {
-      text.append(". To let commits wait for another zone: primacy config set ")
-          .append(cluster.getName())
-          .append(cluster.getPolicy().getRequired() == 0 ? " synchronous.standbys=1" : "")
-          .append(" synchronous.other_zone=true");
+      steps.add(
+          "to let commits wait for another zone: primacy config set %s%s synchronous.other_zone=true"
+              .formatted(
+                  cluster.getName(),
+                  cluster.getPolicy().getRequired() == 0 ? " synchronous.standbys=1" : ""));
     }
     if (loss.getOutcome() == ZoneLossOutcome.ZONE_LOSS_OUTCOME_TOO_FEW_STANDBYS) {
-      text.append(
-          ". Start or add a standby in a further zone, or set synchronous.fallback to a time");
+      steps.add("start or add a standby in a further zone, or set synchronous.fallback to a time");
     }
     if (!keepsMajority(loss, managers)) {
-      text.append(". Keep a manager running in each of three zones");
+      steps.add("keep a manager running in each of three zones");
     }
-    return text.toString();
+    return String.join("; ", steps);
   }
 }

@@ -1,29 +1,35 @@
-package dev.primacy.cli.output;
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.manager.diagnostics.DiagnosticCode.ARCHIVER_WORKS;
 
 import dev.primacy.api.v1.Archiver;
 import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.units.Amounts;
 import java.util.List;
 
 /** Says how far each archiver has come. What is wrong with one is a finding of its node. */
-final class ArchiverText {
+final class ArchiverDiagnostics {
 
-  private ArchiverText() {}
+  private ArchiverDiagnostics() {}
 
-  /** Returns one line for each node that archives now. */
-  static List<String> of(ClusterStatus cluster) {
-    return cluster.getNodesList().stream()
-        .filter(node -> node.getDetails().getArchiver().getActive())
-        .filter(node -> node.getDetails().getArchiver().getCommandSet())
-        .map(node ->
-            "archiver on %s: %s"
-                .formatted(node.getName(), figures(node.getDetails().getArchiver())))
-        .toList();
+  static void addTo(List<Diagnostic> found, ClusterStatus cluster) {
+    for (NodeStatus node : cluster.getNodesList()) {
+      Archiver archiver = node.getDetails().getArchiver();
+      if (archiver.getActive() && archiver.getCommandSet() && !hasProblem(cluster)) {
+        found.add(
+            ARCHIVER_WORKS.createFor(
+                node.getName(),
+                "archiver on %s: %s".formatted(node.getName(), figures(archiver)),
+                ""));
+      }
+    }
   }
 
   /** Returns whether any node has a problem with the archiver or with what the archive holds. */
-  static boolean hasProblem(ClusterStatus cluster) {
+  private static boolean hasProblem(ClusterStatus cluster) {
     return cluster.getNodesList().stream()
         .flatMap(node -> node.getDetails().getFindingsList().stream())
         .anyMatch(f -> !f.getWarning() && f.getKind().name().matches(".*(ARCHIVE|TIMELINE).*"));
@@ -31,7 +37,7 @@ final class ArchiverText {
 
   /** The general warning about a setting that differs says less than the node's own finding. */
   static boolean isSaidByFinding(ClusterStatus cluster, String warning) {
-    return warning.startsWith("archive_mode ")
+    return warning.contains(": archive_mode is ")
         && cluster.getNodesList().stream()
             .flatMap(node -> node.getDetails().getFindingsList().stream())
             .anyMatch(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_ARCHIVER_OFF);

@@ -1,36 +1,33 @@
-package dev.primacy.cli.output;
+package dev.primacy.manager.diagnostics;
 
+import static dev.primacy.manager.diagnostics.DiagnosticCode.COMMITS_WAIT;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.api.v1.Absence;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.CommitWait;
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.MissingSyncStandby;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.core.units.Amounts;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 
 /** Explains to operators that commits hang, which standbys are missing, and what to do. */
-final class StalledCommitsText {
-
-  static final String SHORT = "commits wait";
+final class StalledCommitDiagnostics {
 
   private static final String SILENT = "silent";
 
-  private StalledCommitsText() {}
+  private StalledCommitDiagnostics() {}
 
-  static List<String> of(ClusterStatus cluster) {
-    CommitWait wait = cluster.getCommitWait();
-    List<String> lines =
-        new ArrayList<>(
-            List.of(
-                "writes have been waiting for %s: %s"
-                    .formatted(Amounts.millis(wait.getMillis()), missing(cluster)),
-                "no acknowledged commit is lost, and reads continue; " + remedy(cluster)));
-    ZonesText.wayOut(cluster).or(() -> wayOut(cluster)).ifPresent(lines::add);
-    return lines;
+  static Diagnostic create(ClusterStatus cluster) {
+    return COMMITS_WAIT.create(
+        "writes have been waiting for %s: %s; no acknowledged commit is lost, and reads continue"
+            .formatted(Amounts.millis(cluster.getCommitWait().getMillis()), missing(cluster)),
+        remedy(cluster)
+            + ZoneDiagnostics.wayOut(cluster)
+                .or(() -> wayOut(cluster))
+                .map(way -> "; " + way)
+                .orElse(""));
   }
 
   /** A fallback helps only against standbys that are not connected. */
@@ -125,6 +122,6 @@ final class StalledCommitsText {
     return missing.getAbsence() == Absence.ABSENCE_NOT_CONNECTED
         && cluster.getNodesList().stream()
             .filter(n -> n.getName().equals(missing.getNode()) && n.getReplayBacklogBytes() > 0)
-            .anyMatch(n -> WriteGapText.replay(n).isPresent());
+            .anyMatch(n -> WriteGapDiagnostics.findReplay(n).isPresent());
   }
 }

@@ -1,0 +1,51 @@
+package dev.primacy.cli.output;
+
+import static dev.primacy.api.v1.Severity.SEVERITY_OK;
+import static dev.primacy.api.v1.Severity.SEVERITY_PROBLEM;
+import static dev.primacy.api.v1.Severity.SEVERITY_UNSPECIFIED;
+import static dev.primacy.api.v1.Severity.SEVERITY_WARNING;
+
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.cli.terminal.EnumText;
+import dev.primacy.cli.terminal.TerminalCapabilities;
+import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
+import dev.primacy.manager.diagnostics.Diagnostics;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Formats the managers' diagnostics for a terminal. */
+public final class DiagnosticText {
+  private static final int LONG_LINE = 120;
+
+  private DiagnosticText() {}
+
+  /** Returns one line that begins with the severity. */
+  public static String formatForCheck(Diagnostic found, TerminalCapabilities style) {
+    return style.paint(chooseTone(found), "%-9s".formatted(EnumText.of(found.getSeverity())))
+        + style.plain(formatCluster(found) + Diagnostics.describe(found));
+  }
+
+  /** Returns an indented line. After a long message, the remedy gets a line of its own. */
+  static List<String> formatForStatus(Diagnostic found, String prefix, TerminalCapabilities style) {
+    String start = (found.getSeverity() == SEVERITY_WARNING ? "  warning: " : "  ") + prefix;
+    String whole = start + Diagnostics.describe(found);
+    Tone tone = found.getSeverity() == SEVERITY_OK ? Tone.PLAIN : chooseTone(found);
+    Stream<String> lines =
+        whole.length() <= LONG_LINE || found.getRemedy().isEmpty()
+            ? Stream.of(whole)
+            : Stream.of(start + found.getMessage(), "    " + found.getRemedy());
+    return lines.map(line -> style.paint(tone, style.plain(line))).toList();
+  }
+
+  public static String formatCluster(Diagnostic found) {
+    return found.getCluster().isEmpty() ? "" : found.getCluster() + ": ";
+  }
+
+  private static Tone chooseTone(Diagnostic found) {
+    return switch (found.getSeverity()) {
+      case SEVERITY_PROBLEM -> Tone.BAD;
+      case SEVERITY_OK -> Tone.GOOD;
+      case SEVERITY_WARNING, SEVERITY_UNSPECIFIED, UNRECOGNIZED -> Tone.UNSETTLED;
+    };
+  }
+}

@@ -1,0 +1,63 @@
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.manager.diagnostics.DiagnosticCode.CERTIFICATES_VALID;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.CERTIFICATE_EXPIRES;
+
+import dev.primacy.api.v1.CertificateStatus;
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.StatusResponse;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** Finds the certificates of managers and agents that expire soon. */
+public final class CertificateDiagnostics {
+
+  private static final Duration SOON = Duration.ofDays(30);
+
+  private CertificateDiagnostics() {}
+
+  /** Names the certificate that expires first, unless that is a problem. */
+  static void addSummary(List<Diagnostic> found, StatusResponse status) {
+    status.getCertificatesList().stream()
+        .min(Comparator.comparingLong(CertificateStatus::getRemainingSeconds))
+        .filter(first -> !endsSoon(first))
+        .map(first ->
+            "certificates: the first one expires in %d days (%s)"
+                .formatted(days(first), first.getHolder()))
+        .ifPresent(line -> found.add(CERTIFICATES_VALID.create(line, "")));
+  }
+
+  /** Returns the cluster of an agent's certificate; empty for a manager's. */
+  public static Optional<String> findCluster(CertificateStatus certificate) {
+    return Optional.of(certificate.getHolder())
+        .filter(holder -> !holder.startsWith("manager "))
+        .map(holder -> holder.replaceFirst("^agent ", "").split("/", 2)[0]);
+  }
+
+  static void addTo(List<Diagnostic> found, List<CertificateStatus> certificates) {
+    certificates.stream()
+        .filter(CertificateDiagnostics::endsSoon)
+        .forEach(each -> found.add(explainExpiry(each)));
+  }
+
+  private static Diagnostic explainExpiry(CertificateStatus certificate) {
+    String when =
+        certificate.getRemainingSeconds() < 0
+            ? "expired %d days ago".formatted(-days(certificate))
+            : "expires in %d days".formatted(days(certificate));
+    return CERTIFICATE_EXPIRES.create(
+        "the certificate of %s %s; 30 days after its end, failovers may stop working"
+            .formatted(certificate.getHolder(), when),
+        "replace its file by a new one: primacy cert issue " + certificate.getHolder());
+  }
+
+  private static boolean endsSoon(CertificateStatus certificate) {
+    return certificate.getRemainingSeconds() < SOON.toSeconds();
+  }
+
+  private static long days(CertificateStatus certificate) {
+    return Duration.ofSeconds(certificate.getRemainingSeconds()).toDays();
+  }
+}

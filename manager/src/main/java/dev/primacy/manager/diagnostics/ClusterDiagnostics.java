@@ -1,0 +1,90 @@
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.manager.diagnostics.DiagnosticCode.CONTROLLER_FAILED;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_READY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NODE_ERROR;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLERS_READY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_ERROR;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.PRIMARY_SERVES;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_LOSS_HARMLESS;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.PoolerStatus;
+import dev.primacy.api.v1.StatusResponse;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Collects the diagnostics of one cluster, in the order in which an operator should read them. */
+final class ClusterDiagnostics {
+  private ClusterDiagnostics() {}
+
+  static List<Diagnostic> find(ClusterStatus cluster, StatusResponse status, long nowMillis) {
+    List<Diagnostic> found = new ArrayList<>();
+    boolean hasLeader = !ManagerDiagnostics.lacksLeader(status);
+    if (!cluster.getControllerFault().isEmpty()) {
+      found.add(
+          CONTROLLER_FAILED.create(
+              "a bug has interrupted the manager's work for this cluster in the last 5 minutes (%s); the data are safe, but a failover may not work while it repeats"
+                  .formatted(cluster.getControllerFault()),
+              "on that manager's host, see: journalctl -u primacy-manager"));
+    }
+    PauseDiagnostics.addTo(found, cluster, nowMillis);
+    if (ObservedClusterDiagnostics.isObserved(cluster)) {
+      ObservedClusterDiagnostics.addTo(found, cluster);
+    } else {
+      PrimaryDiagnostics.addTo(found, cluster, hasLeader);
+    }
+    if (hasLeader) {
+      TakeoverDiagnostics.addTo(found, cluster, status.getManagersList());
+    }
+    FailoverDelayDiagnostics.addTo(found, cluster);
+    ArchiverDiagnostics.addTo(found, cluster);
+    cluster.getDiagnosticsList().stream()
+        .filter(each -> !ArchiverDiagnostics.isSaidByFinding(cluster, each.getMessage()))
+        .forEach(found::add);
+    BackupDiagnostics.addTo(found, cluster);
+    addPoolers(found, cluster);
+    cluster.getNodesList().forEach(node -> addNode(found, cluster, node));
+    ZoneDiagnostics.addTo(found, cluster, status.getManagersList());
+    if (!hasLeader || !PRIMARY_SERVES.isIn(found) || CONTROLLER_FAILED.isIn(found)) {
+      // These forecasts assume that the managers can act, and that all is settled now.
+      found.removeIf(each -> FAILOVER_READY.matches(each) || ZONE_LOSS_HARMLESS.matches(each));
+    }
+    return found;
+  }
+
+  private static void addNode(List<Diagnostic> found, ClusterStatus cluster, NodeStatus node) {
+    String name = node.getName();
+    StandbyDiagnostics.find(cluster, node).ifPresent(found::add);
+    if (found.stream().noneMatch(each -> WriteGapDiagnostics.explainsReplay(each, name))) {
+      WriteGapDiagnostics.findReplay(node).ifPresent(found::add);
+    }
+    found.addAll(ServerDiagnostics.find(cluster, node));
+    if (!node.getTrouble().isEmpty()) {
+      found.add(
+          NODE_ERROR.createFor(
+              name,
+              name + ": " + node.getTrouble(),
+              "for details, type on that host: journalctl -u primacy-agent"));
+    }
+  }
+
+  private static void addPoolers(List<Diagnostic> found, ClusterStatus cluster) {
+    List<String> working = new ArrayList<>();
+    for (PoolerStatus pooler : cluster.getPoolersList()) {
+      if (pooler.getProblem().isEmpty()) {
+        working.add(pooler.getName());
+      } else {
+        found.add(
+            POOLER_ERROR.create(
+                pooler.getName() + " may not follow the primary: " + pooler.getProblem(),
+                "on its host, see: journalctl -u 'primacy-pooler@*'"));
+      }
+    }
+    if (!working.isEmpty()) {
+      found.add(POOLERS_READY.create("an adapter runs for " + String.join(", ", working), ""));
+    }
+  }
+}

@@ -1,0 +1,203 @@
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.api.v1.Severity.SEVERITY_OK;
+import static dev.primacy.api.v1.Severity.SEVERITY_PROBLEM;
+import static dev.primacy.api.v1.Severity.SEVERITY_WARNING;
+
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.Severity;
+import dev.primacy.wire.ApiEnums;
+import java.util.List;
+
+/**
+ * The codes of what the managers find themselves; {@code ServerFindingKind} has the others. Alerts
+ * and runbooks rely on these names. The comments become the rows of the reference.
+ */
+public enum DiagnosticCode {
+  // The managers.
+  /** The managers have no leader, so there is no failover. */
+  NO_LEADER(SEVERITY_PROBLEM),
+  /** A manager does not answer. */
+  MANAGER_UNREACHABLE(SEVERITY_PROBLEM),
+  /** A manager runs, but does not take part in the group. */
+  MANAGER_OUTSIDE_GROUP(SEVERITY_PROBLEM),
+  /** An even number of managers survives no more failures than one less. */
+  EVEN_MANAGERS(SEVERITY_PROBLEM),
+  /** The managers lack the record of a cluster whose agents run. */
+  RECORD_LOST(SEVERITY_PROBLEM),
+  /** A bug has interrupted the manager's work for the cluster. */
+  CONTROLLER_FAILED(SEVERITY_PROBLEM),
+  /** The certificate of a manager or an agent has less than 30 days left. */
+  CERTIFICATE_EXPIRES(SEVERITY_PROBLEM),
+  /** All managers take part. */
+  MANAGERS_READY(SEVERITY_OK),
+  /** No certificate of a manager or an agent expires soon. */
+  CERTIFICATES_VALID(SEVERITY_OK),
+
+  // Writes.
+  /** No primary accepts writes. */
+  NO_PRIMARY(SEVERITY_PROBLEM),
+  /** The managers cannot tell whether the primary accepts writes. */
+  PRIMARY_IN_DOUBT(SEVERITY_PROBLEM),
+  /** A second server runs as a primary. */
+  UNEXPECTED_PRIMARY(SEVERITY_PROBLEM),
+  /** Writes hang, because too few standbys acknowledge them. */
+  COMMITS_WAIT(SEVERITY_PROBLEM),
+  /** The primary serves, but the managers wait for something. */
+  MANAGERS_WAIT(SEVERITY_PROBLEM),
+  /** Commits wait for fewer standbys than configured. */
+  DURABILITY_REDUCED(SEVERITY_WARNING),
+  /** The primary has not confirmed a changed policy yet. */
+  POLICY_PENDING(SEVERITY_WARNING),
+  /** The primary runs. */
+  PRIMARY_SERVES(SEVERITY_OK),
+
+  // The next failover.
+  /** If the primary failed now, writes would not continue. */
+  FAILOVER_IMPOSSIBLE(SEVERITY_PROBLEM),
+  /** The managers would lose their majority with the primary's host. */
+  MANAGERS_ON_PRIMARY(SEVERITY_PROBLEM),
+  /** A failover would wait long for a standby's replay. */
+  FAILOVER_SLOW(SEVERITY_PROBLEM),
+  /** A failover would wait for a replay of unknown speed. */
+  FAILOVER_TIME_UNKNOWN(SEVERITY_WARNING),
+  /** After many failovers, the next one waits. */
+  FAILOVER_DELAYED(SEVERITY_PROBLEM),
+  /** A failover would work now. */
+  FAILOVER_READY(SEVERITY_OK),
+  /** A watchdog or a fence command is missing, or fails. */
+  FENCE_UNUSABLE(SEVERITY_PROBLEM),
+  /** A watchdog or a fence command may not help. */
+  FENCE_IN_DOUBT(SEVERITY_WARNING),
+  /** A watchdog or a fence command is as it should be. */
+  FENCE_READY(SEVERITY_OK),
+
+  // Nodes.
+  /** A standby could not take over. */
+  STANDBY_NOT_READY(SEVERITY_PROBLEM),
+  /** A standby that may not be promoted receives no WAL. */
+  STANDBY_NOT_STREAMING(SEVERITY_WARNING),
+  /** A delayed standby replays its WAL before it connects again. */
+  DELAYED_STANDBY_REPLAYS(SEVERITY_WARNING),
+  /** A standby's replay is slow, delayed or paused. */
+  REPLAY_BEHIND(SEVERITY_WARNING),
+  /** An action of the agent has failed, or it cannot use its server. */
+  NODE_ERROR(SEVERITY_PROBLEM),
+  /** An agent gets no orders: it was replaced, is a copy, or has foreign data. */
+  AGENT_REFUSED(SEVERITY_WARNING),
+
+  // Pause and adoption.
+  /** The cluster or a node is paused. */
+  PAUSED(SEVERITY_PROBLEM),
+  /** A pause has run out, but cannot end safely. */
+  PAUSE_OVERDUE(SEVERITY_PROBLEM),
+  /** An agent has not confirmed the pause. */
+  PAUSE_UNCONFIRMED(SEVERITY_PROBLEM),
+  /** Primacy only observes the cluster, and does not fail over. */
+  CLUSTER_OBSERVED(SEVERITY_WARNING),
+  /** A node of a managed cluster is only observed. */
+  NODE_OBSERVED(SEVERITY_PROBLEM),
+  /** A node of an observed cluster does not work. */
+  OBSERVED_NODE_NOT_READY(SEVERITY_PROBLEM),
+  /** The adoption cannot continue yet. */
+  ADOPTION_WAITS(SEVERITY_PROBLEM),
+  /** Clients still get the primary from before the release. */
+  TOPOLOGY_OUTDATED(SEVERITY_WARNING),
+
+  // Zones.
+  /** `synchronous.other_zone` is not in force. */
+  ZONE_PROMISE_BROKEN(SEVERITY_PROBLEM),
+  /** A node has no zone, although commits wait for another zone. */
+  ZONE_MISSING(SEVERITY_PROBLEM),
+  /** Only some nodes and managers have a zone. */
+  ZONE_UNKNOWN(SEVERITY_WARNING),
+  /** The loss of a zone would cost writes, commits or the managers' majority. */
+  ZONE_LOSS_HARMFUL(SEVERITY_WARNING),
+  /** The cluster would survive the loss of a zone. */
+  ZONE_LOSS_HARMLESS(SEVERITY_OK),
+
+  // Backups and poolers.
+  /** The last verification of a backup has failed. */
+  BACKUP_VERIFY_FAILED(SEVERITY_PROBLEM),
+  /** No backup was verified within `backup.max_verify_age`. */
+  BACKUP_VERIFY_OVERDUE(SEVERITY_PROBLEM),
+  /** No backup was verified yet. */
+  BACKUP_NEVER_VERIFIED(SEVERITY_WARNING),
+  /** A backup was verified, or a verification runs. */
+  BACKUP_VERIFICATION(SEVERITY_OK),
+  /** WAL reaches the archive. */
+  ARCHIVER_WORKS(SEVERITY_OK),
+  /** A pooler may not follow the primary. */
+  POOLER_ERROR(SEVERITY_PROBLEM),
+  /** Fewer adapters are connected than `check --poolers` demands. */
+  POOLER_MISSING(SEVERITY_PROBLEM),
+  /** The adapters of these poolers run. */
+  POOLERS_READY(SEVERITY_OK),
+
+  // Found by inspecting the servers.
+  /** A host lacks a locale or a library that another host has. */
+  MISSING_ON_HOST(SEVERITY_PROBLEM),
+  /** All hosts lack a locale or a library that a database names. */
+  MISSING_EVERYWHERE(SEVERITY_WARNING),
+  /** A standby's host may sort text differently. */
+  COLLATIONS_DIFFER(SEVERITY_WARNING),
+  /** A standby has other settings or client rules than the primary. */
+  SETTINGS_DIFFER(SEVERITY_WARNING),
+  /** A standby could not serve the readers of a physical slot. */
+  SLOTS_MISSING(SEVERITY_WARNING),
+  /** Unlogged tables would be empty on a new primary. */
+  UNLOGGED_DATA(SEVERITY_WARNING),
+  /** The tags or the policy may keep writes from continuing. */
+  WRITES_AT_RISK(SEVERITY_WARNING),
+  /** A server could not be inspected in time. */
+  NOT_INSPECTED(SEVERITY_WARNING),
+
+  // Only before a switchover.
+  /** A switchover would cancel long transactions. */
+  LONG_TRANSACTIONS(SEVERITY_WARNING),
+  /** Prepared transactions would keep their locks after a switchover. */
+  PREPARED_TRANSACTIONS(SEVERITY_WARNING),
+  /** A switchover would abort a base backup. */
+  BACKUP_RUNNING(SEVERITY_WARNING),
+  /** A pooler cannot hide a switchover from all its clients. */
+  POOLER_DROPS_CLIENTS(SEVERITY_WARNING),
+  /** A pooler cannot hold its clients, which prevents a switchover. */
+  POOLER_CANNOT_PAUSE(SEVERITY_PROBLEM);
+
+  private final Severity severity;
+
+  DiagnosticCode(Severity severity) {
+    this.severity = severity;
+  }
+
+  /** Returns the code as the API and the metrics spell it. */
+  public String label() {
+    return ApiEnums.label(this);
+  }
+
+  /** Creates a diagnostic about the whole cluster, or about all managers. */
+  public Diagnostic create(String message, String remedy) {
+    return Diagnostic.newBuilder()
+        .setCode(label())
+        .setSeverity(severity)
+        .setMessage(message)
+        .setRemedy(remedy)
+        .build();
+  }
+
+  /**
+   * Creates a diagnostic about one node. If the message begins with the node's name, it can be
+   * merged with those of other nodes.
+   */
+  public Diagnostic createFor(String node, String message, String remedy) {
+    return create(message, remedy).toBuilder().addNodes(node).build();
+  }
+
+  public boolean matches(Diagnostic diagnostic) {
+    return diagnostic.getCode().equals(label());
+  }
+
+  public boolean isIn(List<Diagnostic> diagnostics) {
+    return diagnostics.stream().anyMatch(this::matches);
+  }
+}

@@ -1,0 +1,105 @@
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.api.v1.Severity.SEVERITY_PROBLEM;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.core.events.LogLine;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Derives the diagnostics from the facts in a status. It remembers nothing, so each one ends with
+ * its cause.
+ */
+public final class Diagnostics {
+  private static final Comparator<Diagnostic> PROBLEMS_FIRST =
+      Comparator.comparing(Diagnostic::getSeverity);
+
+  private Diagnostics() {}
+
+  /**
+   * Returns the status with its diagnostics. Its clusters may already have some, which need more
+   * facts than a status holds.
+   *
+   * @param nowMillis the time of day
+   */
+  public static StatusResponse addTo(StatusResponse status, long nowMillis) {
+    var certificates =
+        status.getCertificatesList().stream()
+            .collect(Collectors.groupingBy(CertificateDiagnostics::findCluster));
+    List<Diagnostic> general = ManagerDiagnostics.find(status);
+    CertificateDiagnostics.addSummary(general, status);
+    CertificateDiagnostics.addTo(general, certificates.getOrDefault(Optional.empty(), List.of()));
+    StatusResponse.Builder result = status.toBuilder().addAllDiagnostics(merge(general));
+    for (ClusterStatus.Builder cluster : result.getClustersBuilderList()) {
+      List<Diagnostic> found = ClusterDiagnostics.find(cluster.build(), status, nowMillis);
+      CertificateDiagnostics.addTo(
+          found, certificates.getOrDefault(Optional.of(cluster.getName()), List.of()));
+      cluster.clearDiagnostics();
+      merge(found)
+          .forEach(each -> cluster.addDiagnostics(each.toBuilder().setCluster(cluster.getName())));
+    }
+    return result.build();
+  }
+
+  /** Returns the diagnostics of the managers and of all clusters, problems first. */
+  public static List<Diagnostic> listAll(StatusResponse status) {
+    return Stream.concat(
+            status.getDiagnosticsList().stream(),
+            status.getClustersList().stream().flatMap(each -> each.getDiagnosticsList().stream()))
+        .sorted(PROBLEMS_FIRST)
+        .toList();
+  }
+
+  public static boolean isProblem(Diagnostic diagnostic) {
+    return diagnostic.getSeverity() == SEVERITY_PROBLEM;
+  }
+
+  /** Returns the message and the remedy as one line. */
+  public static String describe(Diagnostic diagnostic) {
+    return diagnostic.getMessage()
+        + (diagnostic.getRemedy().isEmpty() ? "" : "; " + diagnostic.getRemedy());
+  }
+
+  /** Makes one diagnostic of those that differ only in their node. */
+  private static List<Diagnostic> merge(List<Diagnostic> found) {
+    Map<Diagnostic, List<Diagnostic>> alike =
+        found.stream()
+            .distinct()
+            .sorted(PROBLEMS_FIRST)
+            .collect(
+                Collectors.groupingBy(
+                    Diagnostics::withoutNode, LinkedHashMap::new, Collectors.toList()));
+    return alike.values().stream().map(Diagnostics::joinNodes).toList();
+  }
+
+  private static Diagnostic withoutNode(Diagnostic one) {
+    return one.getNodesCount() == 1 && one.getMessage().startsWith(one.getNodes(0))
+        ? one.toBuilder()
+            .clearNodes()
+            .setMessage(one.getMessage().substring(one.getNodes(0).length()))
+            .build()
+        : one;
+  }
+
+  private static Diagnostic joinNodes(List<Diagnostic> alike) {
+    if (alike.size() == 1) {
+      return alike.getFirst();
+    }
+    Diagnostic common = withoutNode(alike.getFirst());
+    List<String> nodes = alike.stream().flatMap(each -> each.getNodesList().stream()).toList();
+    // "each of" keeps a verb in the singular right.
+    String subject =
+        common.getMessage().startsWith(":")
+            ? String.join(", ", nodes)
+            : "each of " + LogLine.listOf(nodes);
+    return common.toBuilder().addAllNodes(nodes).setMessage(subject + common.getMessage()).build();
+  }
+}

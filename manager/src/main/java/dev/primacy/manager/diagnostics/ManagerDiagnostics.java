@@ -1,0 +1,99 @@
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.manager.diagnostics.DiagnosticCode.EVEN_MANAGERS;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGERS_READY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGER_OUTSIDE_GROUP;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGER_UNREACHABLE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_LEADER;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.RECORD_LOST;
+
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.LostCluster;
+import dev.primacy.api.v1.ManagerRole;
+import dev.primacy.api.v1.ManagerStatus;
+import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.core.events.LogLine;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Finds what is wrong with the group of managers. */
+final class ManagerDiagnostics {
+  private ManagerDiagnostics() {}
+
+  /** Whether the managers have no leader. Without one, there is no failover. */
+  static boolean lacksLeader(StatusResponse status) {
+    return status.getManagersCount() > 0
+        && status.getManagersList().stream()
+            .noneMatch(m -> m.getRole() == ManagerRole.MANAGER_ROLE_LEADER);
+  }
+
+  static List<Diagnostic> find(StatusResponse status) {
+    List<Diagnostic> found = new ArrayList<>();
+    int size = status.getManagersCount();
+    if (lacksLeader(status)) {
+      found.add(explainNoLeader(status));
+    } else if (size > 0 && size % 2 == 0) {
+      found.add(
+          EVEN_MANAGERS.create(
+              "%d managers survive no more failures than %d".formatted(size, size - 1),
+              "add another one (primacy managers add), or remove one"));
+    }
+    for (ManagerStatus manager : status.getManagersList()) {
+      String id = manager.getId();
+      if (manager.getRole() == ManagerRole.MANAGER_ROLE_UNREACHABLE) {
+        found.add(
+            MANAGER_UNREACHABLE.createFor(
+                id,
+                id + " does not answer at " + manager.getAddress(),
+                "start it on its host: systemctl start primacy-manager"));
+      } else if (manager.getRole() == ManagerRole.MANAGER_ROLE_WAITING) {
+        found.add(
+            MANAGER_OUTSIDE_GROUP.createFor(
+                id,
+                id + " does not take part: " + manager.getWaits(),
+                lacksLeader(status)
+                    ? "the managers need a leader first"
+                    : "to add it to the group: primacy managers replace " + id));
+      }
+    }
+    status.getLostList().forEach(lost -> found.add(explainLostRecord(lost)));
+    if (found.isEmpty()) {
+      found.add(MANAGERS_READY.create("managers: all %d take part".formatted(size), ""));
+    }
+    return found;
+  }
+
+  private static Diagnostic explainNoLeader(StatusResponse status) {
+    int needed = status.getManagersCount() / 2 + 1;
+    long members = count(status, ManagerRole.MANAGER_ROLE_FOLLOWER);
+    if (members >= needed) {
+      return NO_LEADER.create(
+          "The managers are just electing a leader", "repeat the command in a second");
+    }
+    return NO_LEADER.create(
+        "The managers have no leader: %d of %d take part, and %d are needed (seen by %s). The databases continue to run. Without a leader there is no failover, no switchover and no rejoin"
+            .formatted(members, status.getManagersCount(), needed, status.getAnsweredBy()),
+        // A manager that does not answer may still have the log, or may be forming a new group.
+        count(status, ManagerRole.MANAGER_ROLE_UNREACHABLE) > 0
+            ? "start the missing managers, or repair their network"
+            : "most managers have lost their directories; to form a new group with the agents' records: primacy managers recover");
+  }
+
+  private static Diagnostic explainLostRecord(LostCluster lost) {
+    String keepers =
+        (lost.getNodesCount() == 1 ? "the agent of %s keeps" : "the agents of %s keep")
+            .formatted(LogLine.listOf(lost.getNodesList()));
+    return RECORD_LOST
+        .create(
+            "no failover is possible, because these managers lack its record. Its servers continue to run, and %s the record"
+                .formatted(keepers),
+            "to take it over: primacy managers recover")
+        .toBuilder()
+        .setCluster(lost.getName())
+        .build();
+  }
+
+  private static long count(StatusResponse status, ManagerRole role) {
+    return status.getManagersList().stream().filter(m -> m.getRole() == role).count();
+  }
+}

@@ -1,0 +1,118 @@
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.manager.diagnostics.DiagnosticCode.ADOPTION_WAITS;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.CLUSTER_OBSERVED;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_PRIMARY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.OBSERVED_NODE_NOT_READY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.PRIMARY_IN_DOUBT;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.PRIMARY_SERVES;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.TOPOLOGY_OUTDATED;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.UNEXPECTED_PRIMARY;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.Phase;
+import dev.primacy.api.v1.Role;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Finds what is wrong in a cluster that Primacy only observes, or is adopting. */
+public final class ObservedClusterDiagnostics {
+
+  private ObservedClusterDiagnostics() {}
+
+  public static boolean isObserved(ClusterStatus cluster) {
+    return cluster.getPhase() == Phase.PHASE_OBSERVING
+        || cluster.getPhase() == Phase.PHASE_ADOPTING;
+  }
+
+  static void addTo(List<Diagnostic> found, ClusterStatus cluster) {
+    String adopt = "primacy adopt " + cluster.getName();
+    if (cluster.getPhase() == Phase.PHASE_ADOPTING) {
+      found.add(
+          CLUSTER_OBSERVED.create(
+              "no failover until the adoption is complete",
+              "to give it up: primacy release " + cluster.getName()));
+      for (String words : cluster.getAdoption().getWaitsForList()) {
+        found.add(ADOPTION_WAITS.create("the adoption waits: " + words, "to follow it: " + adopt));
+      }
+    } else {
+      found.add(
+          CLUSTER_OBSERVED.create(
+              "Primacy only observes, and does not fail over",
+              "to see what an adoption would change: " + adopt + " --dry-run"));
+      addPrimaries(found, cluster);
+      cluster.getNodesList().forEach(node -> findProblem(node).ifPresent(found::add));
+    }
+    if (!cluster.getPrimary().isEmpty()) {
+      found.add(PRIMARY_SERVES.create(cluster.getPrimary() + " is primary", ""));
+      String published = cluster.getAdoption().getPublishedPrimary();
+      if (!published.isEmpty() && !published.equals(cluster.getPrimary())) {
+        found.add(
+            TOPOLOGY_OUTDATED.create(
+                "until the next adoption, Primacy's poolers and clients still take %s for the primary"
+                    .formatted(published),
+                "to end that: " + adopt));
+      }
+    }
+  }
+
+  private static void addPrimaries(List<Diagnostic> found, ClusterStatus cluster) {
+    List<String> primaries =
+        cluster.getNodesList().stream()
+            .filter(node -> node.getRole() == Role.ROLE_PRIMARY)
+            .map(NodeStatus::getName)
+            .toList();
+    if (cluster.getNodesCount() == 0) {
+      found.add(
+          OBSERVED_NODE_NOT_READY.create(
+              "no agent has joined yet", "start the agents: systemctl start primacy-agent"));
+    } else if (primaries.isEmpty()) {
+      // Nobody probes an observed server, so it may work although its agent cannot see that.
+      boolean isInDoubt =
+          cluster.getNodesList().stream()
+              .anyMatch(
+                  node -> Set.of("silent", "unresponsive", "duplicate").contains(node.getState()));
+      found.add(
+          (isInDoubt ? PRIMARY_IN_DOUBT : NO_PRIMARY)
+              .create(
+                  "no agent reports a running primary, and Primacy will not start or promote one",
+                  "start the primary and its agent"));
+    } else if (primaries.size() > 1) {
+      found.add(
+          UNEXPECTED_PRIMARY.create(
+              String.join(" and ", primaries) + " run as primaries, and each accepts writes",
+              "stop all but one"));
+    }
+  }
+
+  private static Optional<Diagnostic> findProblem(NodeStatus node) {
+    return switch (node.getState()) {
+      case "running", "streaming", "catching_up", "absent", "unexpected_primary" ->
+          report(node, "its agent has not finished the release", "see its agent's log")
+              .filter(_ -> node.getLettingGo());
+      case "silent" ->
+          report(node, "its agent is silent", "on its host: systemctl start primacy-agent");
+      case "connecting", "detached" ->
+          report(node, "it does not stream from the primary", "see its PostgreSQL log");
+      case "down", "dying" ->
+          report(
+              node, "PostgreSQL does not run, and Primacy will not start it", "start it by hand");
+      case "foreign" ->
+          report(
+              node,
+              "it holds another database than the primary",
+              "correct agent.cluster or agent.postgres.data_dir on its host");
+      default ->
+          report(node, "it is " + node.getState().replace('_', ' '), "see its agent's log")
+              .filter(_ -> node.getTrouble().isEmpty());
+    };
+  }
+
+  private static Optional<Diagnostic> report(NodeStatus node, String message, String remedy) {
+    return Optional.of(
+        OBSERVED_NODE_NOT_READY.createFor(node.getName(), node.getName() + ": " + message, remedy));
+  }
+}

@@ -1,0 +1,101 @@
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.manager.diagnostics.DiagnosticCode.DURABILITY_REDUCED;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGERS_WAIT;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_PRIMARY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.POLICY_PENDING;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.PRIMARY_IN_DOUBT;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.PRIMARY_SERVES;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.Durability;
+import dev.primacy.api.v1.NoActionReason;
+import dev.primacy.api.v1.Phase;
+import dev.primacy.wire.ApiEnums;
+import java.util.List;
+
+/** Decides whether a managed cluster takes writes now, and with the configured durability. */
+final class PrimaryDiagnostics {
+  private PrimaryDiagnostics() {}
+
+  static void addTo(List<Diagnostic> found, ClusterStatus cluster, boolean hasLeader) {
+    // Only a leader waits for something; a former one may still have its last reason.
+    NoActionReason reason =
+        hasLeader && !PauseDiagnostics.isPaused(cluster)
+            ? cluster.getWaiting()
+            : NoActionReason.NO_ACTION_REASON_UNSPECIFIED;
+    String waiting = NoActionText.describeCause(reason);
+    String remedy =
+        NoActionText.findRemedy(reason, cluster.getName())
+            .orElse("if this lasts, see: primacy explain " + cluster.getName());
+    if (!cluster.getFailoverBudget().getPrimaryUp()) {
+      boolean isInDoubt = isInDoubt(cluster, hasLeader);
+      found.add(
+          (isInDoubt ? PRIMARY_IN_DOUBT : NO_PRIMARY)
+              .create(waiting.isEmpty() ? describeOutage(cluster, isInDoubt) : waiting, remedy));
+    } else if (cluster.getPhase() != Phase.PHASE_STEADY) {
+      found.add(
+          MANAGERS_WAIT.create(
+              waiting.isEmpty() ? "a switchover is being prepared" : waiting, remedy));
+    } else if (!cluster.hasCommitWait()) {
+      found.add(
+          waiting.isEmpty()
+              ? PRIMARY_SERVES.create(cluster.getPrimary() + " is primary, and commits work", "")
+              : MANAGERS_WAIT.create(waiting, remedy));
+    }
+    if (cluster.hasCommitWait()) {
+      found.add(StalledCommitDiagnostics.create(cluster));
+    }
+    addPolicy(found, cluster);
+  }
+
+  private static boolean isInDoubt(ClusterStatus cluster, boolean hasLeader) {
+    return (cluster.getPhase() == Phase.PHASE_STEADY
+            || cluster.getPhase() == Phase.PHASE_PREPARING_SWITCHOVER)
+        && switch (cluster.getVerdict()) {
+          case VERDICT_UNKNOWN, VERDICT_SUSPECTED, VERDICT_DUPLICATE, VERDICT_STATE_LOST ->
+              cluster.getNodesList().stream()
+                  .noneMatch(node ->
+                      node.getName().equals(cluster.getPrimary())
+                          && node.getState().equals("down"));
+          case VERDICT_UNREACHABLE -> !hasLeader; // this manager may be the one that is cut off
+          default -> false;
+        };
+  }
+
+  private static String describeOutage(ClusterStatus cluster, boolean isInDoubt) {
+    if (isInDoubt) {
+      return "the managers cannot tell whether %s accepts writes".formatted(cluster.getPrimary());
+    }
+    return cluster.getPhase() == Phase.PHASE_STEADY
+        ? cluster.getPrimary() + " does not serve as primary, so writes fail"
+        : "there is no primary at the moment (%s)"
+            .formatted(ApiEnums.label(cluster.getPhase()).replace("phase_", "").replace('_', ' '));
+  }
+
+  /** Says how the policy in force differs from the configured one. */
+  private static void addPolicy(List<Diagnostic> found, ClusterStatus cluster) {
+    Durability rule = cluster.getDurability();
+    int configured = cluster.getPolicy().getRequired();
+    if (cluster.hasPolicy() && !rule.getRule().isEmpty() && rule.getRequired() != configured) {
+      boolean isReduced = rule.getRequired() < configured;
+      String until =
+          isReduced ? "enough standbys have caught up" : "the primary has loaded the change";
+      found.add(
+          (isReduced ? DURABILITY_REDUCED : POLICY_PENDING)
+              .create(
+                  "synchronous.standbys is %d, but %d is in force until %s"
+                      .formatted(
+                          configured,
+                          rule.getRequired(),
+                          PauseDiagnostics.isPaused(cluster) ? "the pause ends" : until),
+                  ""));
+    } else if (rule.getLeasePending()) {
+      found.add(
+          POLICY_PENDING.create(
+              "the changed lease (failover.fence, failover.delay) is not in force until the primary confirms it",
+              ""));
+    }
+  }
+}

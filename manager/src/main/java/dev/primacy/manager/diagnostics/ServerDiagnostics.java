@@ -1,0 +1,150 @@
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.api.v1.Severity.SEVERITY_PROBLEM;
+import static dev.primacy.api.v1.Severity.SEVERITY_WARNING;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.wire.ApiEnums;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Turns the findings about a server into diagnostics. Their code is the name of the finding's kind.
+ */
+public final class ServerDiagnostics {
+  private final String cluster;
+  private final String node;
+  private final ServerFinding finding;
+
+  private ServerDiagnostics(String cluster, String node, ServerFinding finding) {
+    this.cluster = cluster;
+    this.node = node;
+    this.finding = finding;
+  }
+
+  static List<Diagnostic> find(ClusterStatus cluster, NodeStatus node) {
+    boolean restartsAll =
+        cluster.getNodesList().stream().filter(ServerDiagnostics::waitsForRestart).count() > 1;
+    return node.getDetails().getFindingsList().stream()
+        .map(each ->
+            new ServerDiagnostics(cluster.getName(), node.getName(), each).explain(restartsAll))
+        .toList();
+  }
+
+  public static Diagnostic convert(String cluster, String node, ServerFinding finding) {
+    return new ServerDiagnostics(cluster, node, finding).explain(false);
+  }
+
+  public static boolean hasKind(Diagnostic diagnostic, Set<ServerFindingKind> kinds) {
+    return kinds.stream().anyMatch(kind -> formatCode(kind).equals(diagnostic.getCode()));
+  }
+
+  static String formatCode(ServerFindingKind kind) {
+    return ApiEnums.label(kind).replace("server_finding_kind_", "");
+  }
+
+  private static boolean waitsForRestart(NodeStatus node) {
+    return node.getDetails().getFindingsList().stream()
+        .anyMatch(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING);
+  }
+
+  private Diagnostic explain(boolean restartsAll) {
+    String name = finding.getName();
+    String value = finding.getValue().isEmpty() ? "empty" : finding.getValue();
+    String other = finding.getOther().isEmpty() ? "empty" : finding.getOther();
+    String otherOrDefault = finding.getOther().isEmpty() ? "the default" : other;
+    String cause = finding.getCause();
+    String reload = "then type: primacy reload " + cluster;
+    return switch (finding.getKind()) {
+      case SERVER_FINDING_KIND_RESTART_PENDING ->
+          report(
+              "%s is %s, and will be %s after a restart of PostgreSQL"
+                  .formatted(name, value, otherOrDefault),
+              "type: primacy restart "
+                  + cluster
+                  + (restartsAll ? " --rolling" : " --node " + node));
+      case SERVER_FINDING_KIND_OVERRIDDEN ->
+          report(
+              "%s sets %s to %s, but Primacy's configuration says %s"
+                  .formatted(cause, name, value, other),
+              cause.equals("ALTER SYSTEM")
+                  ? "to use that, run there: alter system reset %s; select pg_reload_conf()"
+                      .formatted(name)
+                  : "to use that, remove the other line");
+      case SERVER_FINDING_KIND_CHANGED_BACK ->
+          report(
+              "%s was changed to %s by hand, and Primacy has changed it back to %s"
+                  .formatted(name, otherOrDefault, value),
+              "leave this setting to Primacy");
+      case SERVER_FINDING_KIND_PREVENTS_START ->
+          report(
+              "%s sets %s to '%s', but this node needs '%s'; PostgreSQL runs, but will not be started again"
+                  .formatted(cause, name, finding.getValue(), finding.getOther()),
+              "remove that line");
+      case SERVER_FINDING_KIND_RAISED_TO_START ->
+          report(
+              "%s is %s instead of %s, because a standby must not have less than its primary had"
+                  .formatted(name, value, otherOrDefault),
+              "to lower it, give all nodes the same value, then type: primacy restart %s --rolling"
+                  .formatted(cluster));
+      case SERVER_FINDING_KIND_LOWER_THAN_PRIMARY ->
+          report(
+              "%s is %s, but %s on the primary %s, so this standby replays no more WAL: its readers see old rows, and a failover takes longer"
+                  .formatted(name, value, other, cause),
+              "its agent restarts it with " + other);
+      case SERVER_FINDING_KIND_UNREADABLE_SETTING ->
+          report(
+              "PostgreSQL ignores changes of its settings until this line is corrected: " + cause,
+              "correct it, " + reload);
+      case SERVER_FINDING_KIND_UNREADABLE_RULE ->
+          report(
+              "PostgreSQL ignores changes of its client rules until this one is corrected: '%s': %s"
+                  .formatted(other, cause),
+              "correct it, " + reload);
+      case SERVER_FINDING_KIND_HOST_FILE_REFUSED ->
+          report("primacy.yaml was changed: " + cause, "if you correct the file, " + reload);
+      case SERVER_FINDING_KIND_CONFIGURATION_REFUSED ->
+          report(
+              "cannot use version %s of the configuration, and %s: %s"
+                  .formatted(
+                      other,
+                      value.equals("0") ? "does not start PostgreSQL" : "keeps version " + value,
+                      cause),
+              "correct this host, or type: primacy config edit " + cluster);
+      case SERVER_FINDING_KIND_CONFIGURATION_BEHIND ->
+          report(
+              "has not applied version %s of the configuration yet".formatted(other),
+              "it does so as soon as its agent runs and is not paused");
+      case SERVER_FINDING_KIND_ROLE_CHANGE_FAILED ->
+          report(
+              "on_role_change for the role %s %s; PostgreSQL is not affected; the agent's log has the output"
+                  .formatted(value, cause),
+              "to run it again, type on that host: systemctl reload primacy-agent");
+      case SERVER_FINDING_KIND_CONNECTIONS_TAKEN ->
+          report(
+              "clients use %s of %s connections, and the rest is reserved, so PostgreSQL refuses new clients"
+                  .formatted(value, other),
+              "a connection pooler needs fewer; to see who uses them, run there: select usename, client_addr, state, count(*) from pg_stat_activity group by 1, 2, 3");
+      case SERVER_FINDING_KIND_DEBIAN_CLUSTER ->
+          report(
+              "Debian's cluster %s has the same data directory, so a boot or an upgrade of PostgreSQL can start or stop the server beside Primacy"
+                  .formatted(name),
+              "as root, run on that host: echo disabled >" + cause);
+      default -> report(cause, finding.getRemedy());
+    };
+  }
+
+  private Diagnostic report(String message, String remedy) {
+    return Diagnostic.newBuilder()
+        .setCode(formatCode(finding.getKind()))
+        .setSeverity(finding.getWarning() ? SEVERITY_WARNING : SEVERITY_PROBLEM)
+        .addNodes(node)
+        .setMessage(node + ": " + message)
+        .setRemedy(remedy)
+        .build();
+  }
+}

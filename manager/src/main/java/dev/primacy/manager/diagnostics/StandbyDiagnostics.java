@@ -1,0 +1,164 @@
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.manager.diagnostics.DiagnosticCode.DELAYED_STANDBY_REPLAYS;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NODE_OBSERVED;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.STANDBY_NOT_READY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.STANDBY_NOT_STREAMING;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.UNEXPECTED_PRIMARY;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.ReplayPace;
+import dev.primacy.api.v1.Role;
+import dev.primacy.api.v1.TakeoverObstacle;
+import dev.primacy.api.v1.Verdict;
+import dev.primacy.core.units.Amounts;
+import java.util.Optional;
+import java.util.Set;
+
+/** Says why a standby could not replace the primary now. */
+record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
+  private static final String SEE_LOG = "see its PostgreSQL log";
+
+  static Optional<Diagnostic> find(ClusterStatus cluster, NodeStatus node) {
+    String name = node.getName();
+    if (ObservedClusterDiagnostics.isObserved(cluster)) {
+      return Optional.empty();
+    }
+    if (node.getObserved()) {
+      boolean isPrimary = node.getState().equals("unexpected_primary");
+      return Optional.of(
+          (isPrimary ? UNEXPECTED_PRIMARY : NODE_OBSERVED)
+              .createFor(
+                  name,
+                  name
+                      + " is only observed, because Primacy has neither made nor adopted its data"
+                      + (isPrimary ? ", and it runs as a second primary" : ""),
+                  "to keep them: primacy adopt %1$s; to replace them: primacy reinit %1$s %2$s"
+                      .formatted(cluster.getName(), name)));
+    }
+    if (node.getRole() != Role.ROLE_STANDBY) {
+      return Optional.empty();
+    }
+    StandbyDiagnostics standby = new StandbyDiagnostics(cluster, node);
+    if (node.getState().equals("unexpected_primary")) {
+      return Optional.of(standby.explainSecondPrimary());
+    }
+    if (node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_PROMOTION_FORBIDDEN
+        && Set.of("connecting", "detached").contains(node.getState())) {
+      return Optional.of(
+          standby
+              .findDelay()
+              .orElse(
+                  STANDBY_NOT_STREAMING.createFor(name, name + " does not receive WAL", SEE_LOG)));
+    }
+    return isObstacle(node.getTakeoverObstacle())
+        ? Optional.of(standby.explainObstacle())
+        : Optional.empty();
+  }
+
+  /** What the operator has chosen is no obstacle. */
+  static boolean isObstacle(TakeoverObstacle obstacle) {
+    return obstacle != TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED
+        && obstacle != TakeoverObstacle.TAKEOVER_OBSTACLE_PAUSED
+        && obstacle != TakeoverObstacle.TAKEOVER_OBSTACLE_PROMOTION_FORBIDDEN
+        && obstacle != TakeoverObstacle.TAKEOVER_OBSTACLE_NEVER_SYNC_STANDBY;
+  }
+
+  private Diagnostic explainSecondPrimary() {
+    return UNEXPECTED_PRIMARY.createFor(
+        node.getName(),
+        "%s cannot take over: it runs as a primary, although the managers chose %s"
+            .formatted(node.getName(), cluster.getPrimary()),
+        (PauseDiagnostics.isPaused(cluster)
+                ? "see: primacy resume %s --dry-run"
+                : "see: primacy explain %s")
+            .formatted(cluster.getName()));
+  }
+
+  private Diagnostic explainObstacle() {
+    return switch (node.getTakeoverObstacle()) {
+      case TAKEOVER_OBSTACLE_AGENT_SILENT -> explainMissingReport();
+      case TAKEOVER_OBSTACLE_BEING_REBUILT ->
+          node.getTrouble().isEmpty()
+              ? report("its data is being replaced", "wait until that is done")
+              : report(
+                  "its rebuild is held up by the error that its agent reports",
+                  "remove the cause of that error");
+      case TAKEOVER_OBSTACLE_SERVER_NOT_RUNNING ->
+          report(
+              node.getState().equals("unresponsive")
+                  ? "its PostgreSQL server does not answer"
+                  : "its PostgreSQL server is not running (%s)".formatted(formatState()),
+              SEE_LOG);
+      case TAKEOVER_OBSTACLE_NOT_STREAMING ->
+          node.getState().equals("catching_up")
+              ? report("it still fetches older WAL", "wait until it has caught up")
+              : findDelay().orElseGet(this::explainMissingStream);
+      case TAKEOVER_OBSTACLE_NOT_SYNC_STANDBY ->
+          report("commits do not wait for it yet", "Primacy adds it when it has caught up");
+      case TAKEOVER_OBSTACLE_SETTINGS_TOO_LOW ->
+          report(
+              "one of its settings is lower than the primary's, so it replays no more WAL",
+              "type: primacy restart %s --node %s".formatted(cluster.getName(), node.getName()));
+      case TAKEOVER_OBSTACLE_PAUSED,
+          TAKEOVER_OBSTACLE_PROMOTION_FORBIDDEN,
+          TAKEOVER_OBSTACLE_NEVER_SYNC_STANDBY,
+          TAKEOVER_OBSTACLE_UNSPECIFIED,
+          UNRECOGNIZED ->
+          throw new IllegalArgumentException(node.getTakeoverObstacle() + " is no obstacle");
+    };
+  }
+
+  private Diagnostic explainMissingReport() {
+    if (node.getState().equals("duplicate")) {
+      return report("two agents claim to be this node", "stop the wrong one");
+    }
+    if (!node.getState().equals("silent")) {
+      return report(
+          "the managers do not trust its agent's reports (%s)".formatted(formatState()),
+          "if this lasts, see its agent's log");
+    }
+    return node.getVerdict() == Verdict.VERDICT_SUSPECTED
+            || node.getVerdict() == Verdict.VERDICT_UNREACHABLE
+        ? report(
+            "its agent is silent, and its host may be down or cut off",
+            "if the host runs: systemctl start primacy-agent")
+        : report("its agent is silent", "start it on its host: systemctl start primacy-agent");
+  }
+
+  private Diagnostic explainMissingStream() {
+    return report(
+        "it does not receive WAL from " + cluster.getPrimary(),
+        node.getReplayBacklogBytes() > 0 && WriteGapDiagnostics.findReplay(node).isPresent()
+            ? "it connects only when it has replayed its WAL"
+            : SEE_LOG);
+  }
+
+  /**
+   * After a start, PostgreSQL replays all its WAL before it connects, and keeps the delay. Nobody
+   * can mend that. If a failover would suffer, that is a problem of its own.
+   */
+  private Optional<Diagnostic> findDelay() {
+    ReplayPace pace = node.getDetails().getReplayPace();
+    if (pace.getDelayMillis() == 0 || pace.getPaused() || node.getReplayBacklogBytes() == 0) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        DELAYED_STANDBY_REPLAYS.createFor(
+            node.getName(),
+            node.getName() + " receives no WAL until it has replayed what it has",
+            "it connects by itself within its recovery_min_apply_delay of "
+                + Amounts.millis(pace.getDelayMillis())));
+  }
+
+  private String formatState() {
+    return node.getState().replace('_', ' ');
+  }
+
+  private Diagnostic report(String cause, String remedy) {
+    return STANDBY_NOT_READY.createFor(
+        node.getName(), node.getName() + " cannot take over: " + cause, remedy);
+  }
+}

@@ -1,0 +1,182 @@
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_IMPOSSIBLE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_READY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGERS_ON_PRIMARY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.MISSING_ON_HOST;
+import static java.util.stream.Collectors.joining;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.ManagerRole;
+import dev.primacy.api.v1.ManagerStatus;
+import dev.primacy.api.v1.NoActionReason;
+import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.Role;
+import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.api.v1.TakeoverObstacle;
+import dev.primacy.core.cluster.LossPolicy;
+import dev.primacy.core.id.Address;
+import dev.primacy.wire.ValueMapper;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Decides whether a failover would work now, and says why not. */
+final class TakeoverDiagnostics {
+
+  private TakeoverDiagnostics() {}
+
+  static void addTo(List<Diagnostic> found, ClusterStatus cluster, List<ManagerStatus> managers) {
+    if (cluster.hasFailoverPossible()
+        && !cluster.getFailoverPossible()
+        && !PauseDiagnostics.isPaused(cluster)) {
+      found.add(explainBlocker(cluster));
+    } else if (losesManagersWithPrimary(cluster, managers)) {
+      found.add(
+          MANAGERS_ON_PRIMARY.create(
+              "if the host of %s fails, there is no failover, because too few managers run elsewhere"
+                  .formatted(cluster.getPrimary()),
+              "keep three running on different hosts; to add one: primacy managers add"));
+    } else if (!WriteGapDiagnostics.isShort(cluster.getWriteGap())) {
+      found.add(WriteGapDiagnostics.explainLongGap(cluster));
+    } else if (isAssured(cluster)) {
+      found.add(FAILOVER_READY.create(WriteGapDiagnostics.describeShortGap(cluster), ""));
+    }
+  }
+
+  /** Whether a failover is expected to work, and nothing else in the status speaks against that. */
+  private static boolean isAssured(ClusterStatus cluster) {
+    return cluster.hasWriteGap()
+        && cluster.getNodesList().stream()
+            .filter(node -> node.getName().equals(cluster.getPrimary()))
+            .allMatch(node -> node.getTrouble().isEmpty())
+        && cluster.getNodesList().stream()
+            .flatMap(node -> node.getDetails().getFindingsList().stream())
+            .noneMatch(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_UNVERIFIED_SERVER)
+        && !MISSING_ON_HOST.isIn(cluster.getDiagnosticsList())
+        && cluster.getNodesList().stream()
+            .filter(node -> node.getName().equals(cluster.getWriteGap().getCandidate()))
+            .noneMatch(node -> StandbyDiagnostics.isObstacle(node.getTakeoverObstacle()));
+  }
+
+  /** Whether the working managers on other hosts than the primary's are no majority. */
+  private static boolean losesManagersWithPrimary(
+      ClusterStatus cluster, List<ManagerStatus> managers) {
+    Optional<String> host =
+        cluster.getNodesList().stream()
+            .filter(node -> node.getName().equals(cluster.getPrimary()))
+            .findFirst()
+            .flatMap(node -> hostOf(node.getAddress()));
+    long left =
+        managers.stream()
+            .filter(m ->
+                m.getRole() == ManagerRole.MANAGER_ROLE_LEADER
+                    || m.getRole() == ManagerRole.MANAGER_ROLE_FOLLOWER)
+            .filter(m -> !hostOf(m.getAddress()).equals(host))
+            .count();
+    return cluster.getFailoverPossible() && host.isPresent() && 2 * left <= managers.size();
+  }
+
+  /** A loopback address names no host. */
+  private static Optional<String> hostOf(String address) {
+    return Address.parse(address).filter(a -> !a.isLoopback()).map(Address::host);
+  }
+
+  /** Says what would happen if the primary failed now, or what happens if it has. */
+  private static Diagnostic explainBlocker(ClusterStatus cluster) {
+    String primary = cluster.getPrimary();
+    String host = "the host of " + primary;
+    if (cluster.getWaiting() == NoActionReason.NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT) {
+      return FAILOVER_IMPOSSIBLE.create(
+          "writes stop until %s is back, or a standby can take over".formatted(primary),
+          "start the missing nodes");
+    }
+    return switch (cluster.getFailoverBlocker()) {
+      case FAILOVER_BLOCKER_NO_FENCE ->
+          report(
+              host,
+              "commits wait for no standby, and nothing would fence it",
+              fenceRemedy(cluster));
+      case FAILOVER_BLOCKER_LOSS_ABOVE_LIMIT ->
+          ValueMapper.readLossInForce(cluster.getPolicy()).limitsOnlyLag()
+              ? report(
+                  host,
+                  "every standby is too far behind",
+                  "let one catch up, or: primacy config set %s failover.max_lag_last_seen=SIZE"
+                      .formatted(cluster.getName()))
+              : report(
+                  host,
+                  "the standbys' lag and what it may write until it is fenced exceed failover.max_data_loss",
+                  strictLimitRemedy(cluster));
+      case FAILOVER_BLOCKER_TOO_FEW_TO_ACKNOWLEDGE ->
+          report(
+              primary,
+              "too few standbys would be left to acknowledge the commits of a new primary",
+              moreStandbys(cluster));
+      case FAILOVER_BLOCKER_PAUSED,
+          FAILOVER_BLOCKER_NO_CANDIDATE,
+          FAILOVER_BLOCKER_UNSPECIFIED,
+          UNRECOGNIZED ->
+          report(
+              primary,
+              "no standby can take over",
+              "repair the standbys, or add one that may be promoted");
+    };
+  }
+
+  private static Diagnostic report(String failing, String cause, String remedy) {
+    return FAILOVER_IMPOSSIBLE.create(
+        "if %s fails now, writes stop until it is back, because %s".formatted(failing, cause),
+        remedy);
+  }
+
+  private static String fenceRemedy(ClusterStatus cluster) {
+    LossPolicy loss = ValueMapper.readLossInForce(cluster.getPolicy());
+    if (!loss.allowsLoss()) {
+      return strictLimitRemedy(cluster);
+    }
+    String orLease =
+        ", or: primacy config set %s failover.fence=lease".formatted(cluster.getName());
+    return switch (loss.fence()) {
+      case LEASE -> "wait until it has confirmed its lease";
+      case WATCHDOG -> "give it a usable agent.watchdog" + orLease;
+      case COMMAND -> "add its fence command to manager.fences" + orLease;
+    };
+  }
+
+  private static String strictLimitRemedy(ClusterStatus cluster) {
+    return cluster.getPolicy().getRequired() > 0
+        ? "this ends when a standby is synchronous again"
+        : "to limit only the lag last seen: primacy config unset %s failover.max_data_loss"
+            .formatted(cluster.getName());
+  }
+
+  private static String moreStandbys(ClusterStatus cluster) {
+    if (cluster.getPausesCount() > 0) {
+      return "end the pause: " + PauseDiagnostics.resume(cluster.getName(), cluster.getPauses(0));
+    }
+    for (NodeStatus node : cluster.getNodesList()) {
+      if (node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_BEING_REBUILT
+          || Set.of("rebuilding", "catching_up").contains(node.getState())) {
+        return "wait until %s streams".formatted(node.getName());
+      }
+    }
+    return "start or add a standby with acknowledge: true"
+        + (cluster.getPolicy().getOtherZone() ? " in a further zone" : "")
+        + (cluster.getDurability().getRequired() > 1 ? ", or lower synchronous.standbys" : "")
+        + "; or let commits do without one: "
+        + StalledCommitDiagnostics.allowFallback(cluster);
+  }
+
+  /** Returns the names of the standbys that could take over, besides the best one. */
+  static String alsoReady(ClusterStatus cluster) {
+    return cluster.getNodesList().stream()
+        .filter(node -> node.getRole() == Role.ROLE_STANDBY)
+        .filter(
+            node -> node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED)
+        .map(NodeStatus::getName)
+        .filter(name -> !name.equals(cluster.getWriteGap().getCandidate()))
+        .collect(joining(", "));
+  }
+}

@@ -1,0 +1,140 @@
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.manager.diagnostics.DiagnosticCode.DELAYED_STANDBY_REPLAYS;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_SLOW;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_TIME_UNKNOWN;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.REPLAY_BEHIND;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.ReplayPace;
+import dev.primacy.api.v1.WriteGap;
+import dev.primacy.core.units.Amounts;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Says how long a change of primary would stop writes, and whose replay they would wait for. */
+public final class WriteGapDiagnostics {
+
+  private static final long LONG_MILLIS = 15_000;
+
+  private static final long NOTABLE_BYTES = 16 << 20;
+
+  private WriteGapDiagnostics() {}
+
+  /** Returns the words that follow "writes pause for". */
+  public static String time(WriteGap gap) {
+    String time =
+        gap.getMillis() < 60_000
+            ? Math.round(gap.getMillis() / 1000.0) + " s"
+            : Amounts.millis(gap.getMillis());
+    if (!gap.getUnknown()) {
+      return "about " + time;
+    }
+    return gap.getMillis() > LONG_MILLIS ? "at least " + time : "an unknown time";
+  }
+
+  public static boolean isShort(WriteGap gap) {
+    return !gap.getUnknown() && !isLong(gap);
+  }
+
+  /** A wait that the operator has chosen is no fault. */
+  private static boolean isLong(WriteGap gap) {
+    return gap.getMillis() - gap.getConfiguredMillis() > LONG_MILLIS;
+  }
+
+  /** An unknown gap is no problem while replay runs: its speed is measured within seconds. */
+  private static boolean isProblem(ClusterStatus cluster) {
+    WriteGap gap = cluster.getWriteGap();
+    return isLong(gap)
+        || (gap.getUnknown()
+            && slowest(cluster)
+                .map(node -> node.getDetails().getReplayPace())
+                .filter(p -> p.getPaused() || isStalled(p))
+                .isPresent());
+  }
+
+  /** Says why the write gap is not short. */
+  static Diagnostic explainLongGap(ClusterStatus cluster) {
+    WriteGap gap = cluster.getWriteGap();
+    DiagnosticCode code = isProblem(cluster) ? FAILOVER_SLOW : FAILOVER_TIME_UNKNOWN;
+    String message =
+        "a failover to %s would stop writes for %s".formatted(gap.getCandidate(), time(gap));
+    if (gap.getSlowest().isEmpty()) {
+      return code.create(message, "see: primacy explain " + cluster.getName());
+    }
+    Optional<Diagnostic> replay = slowest(cluster).flatMap(WriteGapDiagnostics::findReplay);
+    return code.createFor(
+        gap.getSlowest(),
+        message
+            + ", because "
+            + replay.map(Diagnostic::getMessage).orElse(gap.getSlowest() + " must fetch WAL first"),
+        replay
+            .map(Diagnostic::getRemedy)
+            .filter(remedy -> !remedy.isEmpty())
+            .orElse("let it catch up, or add a standby that keeps up"));
+  }
+
+  static String describeShortGap(ClusterStatus cluster) {
+    WriteGap gap = cluster.getWriteGap();
+    String others = TakeoverDiagnostics.alsoReady(cluster);
+    boolean alone = gap.getRequired() == 0 && cluster.getDurability().getRequired() > 0;
+    return "a failover would work now, to %s%s; writes would pause for %s%s"
+        .formatted(
+            gap.getCandidate(),
+            others.isEmpty() ? "" : " or else " + others,
+            time(gap),
+            alone ? ", and then wait for no standby" : "");
+  }
+
+  /** Whether the diagnostic already says what {@link #findReplay} would say of the node. */
+  static boolean explainsReplay(Diagnostic diagnostic, String node) {
+    return diagnostic.getNodesList().contains(node)
+        && Stream.of(FAILOVER_SLOW, FAILOVER_TIME_UNKNOWN, DELAYED_STANDBY_REPLAYS)
+            .anyMatch(code -> code.matches(diagnostic));
+  }
+
+  /** Describes a standby's replay; empty if it keeps up. */
+  static Optional<Diagnostic> findReplay(NodeStatus node) {
+    ReplayPace pace = node.getDetails().getReplayPace();
+    if (pace.getPaused()) {
+      return report(
+          node, ", and replay is paused", "to continue, run there: select pg_wal_replay_resume()");
+    }
+    if (pace.getDelayMillis() > 0) {
+      return report(
+          node,
+          ", because recovery_min_apply_delay is " + Amounts.millis(pace.getDelayMillis()),
+          "");
+    }
+    if (isStalled(pace)) {
+      return report(node, ", and replay stands still", "check its disk and its PostgreSQL log");
+    }
+    if (pace.hasBytesPerSecond()) {
+      long seconds = node.getReplayBacklogBytes() / pace.getBytesPerSecond();
+      String speed =
+          " at %s/s, which takes %s"
+              .formatted(Amounts.bytes(pace.getBytesPerSecond()), Amounts.millis(seconds * 1000));
+      return report(node, speed, "check its disk and its load").filter(_ -> seconds > 0);
+    }
+    return report(node, " at an unknown speed", "if this lasts, a query there holds replay up")
+        .filter(_ -> node.getReplayBacklogBytes() > NOTABLE_BYTES);
+  }
+
+  private static Optional<Diagnostic> report(NodeStatus node, String pace, String remedy) {
+    String has = " has %s of WAL to replay".formatted(Amounts.bytes(node.getReplayBacklogBytes()));
+    return Optional.of(
+        REPLAY_BEHIND.createFor(node.getName(), node.getName() + has + pace, remedy));
+  }
+
+  private static boolean isStalled(ReplayPace pace) {
+    return pace.hasBytesPerSecond() && pace.getBytesPerSecond() == 0;
+  }
+
+  private static Optional<NodeStatus> slowest(ClusterStatus cluster) {
+    return cluster.getNodesList().stream()
+        .filter(node -> node.getName().equals(cluster.getWriteGap().getSlowest()))
+        .findFirst();
+  }
+}

@@ -1,0 +1,178 @@
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.manager.diagnostics.DiagnosticCode.DELAYED_STANDBY_REPLAYS;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.RECORD_LOST;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.ManagerRole;
+import dev.primacy.api.v1.NoActionReason;
+import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.Phase;
+import dev.primacy.api.v1.Role;
+import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.api.v1.TakeoverObstacle;
+import dev.primacy.api.v1.Verdict;
+import dev.primacy.manager.rpc.LimitedAnswers;
+import dev.primacy.tls.CertificateLimits;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class DiagnosticsTest {
+  private final StatusResponse.Builder status = StatusResponse.newBuilder();
+  private final ClusterStatus.Builder cluster = status.addClustersBuilder();
+
+  @BeforeEach
+  void createHealthyCluster() {
+    cluster
+        .setName("orders")
+        .setPhase(Phase.PHASE_STEADY)
+        .setPrimary("n1")
+        .setFailoverPossible(true);
+    cluster.getFailoverBudgetBuilder().setPrimaryUp(true);
+    cluster.getWriteGapBuilder().setCandidate("n2");
+    for (int i = 1; i <= 3; i++) {
+      cluster
+          .addNodesBuilder()
+          .setName("n" + i)
+          .setAddress("host" + i + ":5432")
+          .setRole(i == 1 ? Role.ROLE_PRIMARY : Role.ROLE_STANDBY);
+      status
+          .addManagersBuilder()
+          .setId("m" + i)
+          .setAddress("host" + i + ":7400")
+          .setRole(i == 2 ? ManagerRole.MANAGER_ROLE_LEADER : ManagerRole.MANAGER_ROLE_FOLLOWER);
+    }
+    assertThat(listCodes()).containsExactly("managers_ready", "primary_serves", "failover_ready");
+  }
+
+  private List<Diagnostic> diagnose() {
+    List<Diagnostic> found = Diagnostics.listAll(Diagnostics.addTo(status.build(), 0));
+    assertThat(found)
+        .filteredOn(Diagnostics::isProblem)
+        .noneMatch(each -> each.getRemedy().isEmpty());
+    return found;
+  }
+
+  private List<String> listCodes() {
+    return diagnose().stream().map(Diagnostic::getCode).toList();
+  }
+
+  @Test
+  void promisesNoFailoverWithoutALeader() {
+    status.getManagersBuilder(1).setRole(ManagerRole.MANAGER_ROLE_FOLLOWER);
+    assertThat(listCodes()).containsExactly("no_leader", "primary_serves");
+  }
+
+  @Test
+  void promisesNoFailoverIfThePrimarysHostHasTheLastSpareManager() {
+    status.getManagersBuilder(2).setRole(ManagerRole.MANAGER_ROLE_UNREACHABLE);
+    assertThat(listCodes())
+        .containsExactly("manager_unreachable", "managers_on_primary", "primary_serves");
+  }
+
+  @Test
+  void promisesNoFailoverWhileTheManagersCannotAct() {
+    cluster.setControllerFault("a bug");
+    assertThat(listCodes()).doesNotContain("failover_ready");
+    cluster.clearControllerFault().setWaiting(NoActionReason.NO_ACTION_REASON_SUPERSEDED);
+    assertThat(listCodes()).doesNotContain("failover_ready");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "CRASHED, LEADER, no_primary",
+    "CRASHED, FOLLOWER, no_primary",
+    "UNREACHABLE, LEADER, no_primary",
+    "UNREACHABLE, FOLLOWER, primary_in_doubt",
+    "DUPLICATE, LEADER, primary_in_doubt",
+    "UNKNOWN, LEADER, primary_in_doubt"
+  })
+  void saysThatWritesFailOrWorkOnlyIfThatIsKnown(String verdict, String role, String code) {
+    status.getManagersBuilder(1).setRole(ManagerRole.valueOf("MANAGER_ROLE_" + role));
+    cluster.setVerdict(Verdict.valueOf("VERDICT_" + verdict)).clearFailoverBudget();
+    assertThat(listCodes()).filteredOn(each -> each.contains("primary")).containsExactly(code);
+  }
+
+  @Test
+  void theSameTextForThreeNodesIsOneLineAndAnEmptyValueIsNamed() {
+    for (NodeStatus.Builder node : cluster.getNodesBuilderList()) {
+      node.getDetailsBuilder()
+          .addFindingsBuilder()
+          .setKind(ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING)
+          .setName("shared_preload_libraries")
+          .setOther("pgaudit");
+    }
+    assertThat(diagnose())
+        .filteredOn(Diagnostics::isProblem)
+        .map(Diagnostics::describe)
+        .containsExactly(
+            "n1, n2, n3: shared_preload_libraries is empty, and will be pgaudit after a restart of PostgreSQL; type: primacy restart orders --rolling");
+    assertThat(diagnose().getFirst().getNodesList()).containsExactly("n1", "n2", "n3");
+  }
+
+  @Test
+  void anAgentThatReportsIsNotCalledSilent() {
+    cluster.getNodesBuilderList().stream()
+        .skip(1)
+        .forEach(node ->
+            node.setState("duplicate")
+                .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_AGENT_SILENT));
+    assertThat(diagnose().getFirst().getMessage())
+        .isEqualTo("each of n2 and n3 cannot take over: two agents claim to be this node");
+  }
+
+  @Test
+  void aRestartedDelayedStandbyIsAProblemOnlyWhenItHasNothingLeftToReplay() {
+    NodeStatus.Builder late =
+        cluster
+            .getNodesBuilder(2)
+            .setState("connecting")
+            .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_NOT_STREAMING);
+    late.setReplayBacklogBytes(4096)
+        .getDetailsBuilder()
+        .getReplayPaceBuilder()
+        .setDelayMillis(3_600_000);
+    assertThat(diagnose())
+        .noneMatch(Diagnostics::isProblem)
+        .anyMatch(DELAYED_STANDBY_REPLAYS::matches);
+    late.setReplayBacklogBytes(0);
+    assertThat(listCodes()).startsWith("standby_not_ready");
+  }
+
+  @Test
+  void aStandbyThatIsNeverPromotedMustStillStream() {
+    cluster
+        .getNodesBuilder(2)
+        .setState("connecting")
+        .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_PROMOTION_FORBIDDEN);
+    assertThat(listCodes()).startsWith("standby_not_streaming");
+  }
+
+  @Test
+  void everyReasonObstacleAndBlockerHasARemedy() {
+    cluster.setFailoverPossible(false);
+    for (int number = 0; number < 100; number++) {
+      cluster.setWaitingValue(number).setFailoverBlockerValue(number);
+      cluster
+          .getNodesBuilder(2)
+          .setTakeoverObstacleValue(TakeoverObstacle.forNumber(number) == null ? 0 : number);
+      assertThat(listCodes()).contains("failover_impossible");
+    }
+  }
+
+  @Test
+  void aLimitedCertificateLearnsNothingOfAnotherLostCluster() {
+    status.addLostBuilder().setName("wages");
+    StatusResponse all = Diagnostics.addTo(status.build(), 0);
+    assertThat(all.getDiagnosticsList()).anyMatch(RECORD_LOST::matches);
+    assertThat(
+            new LimitedAnswers(new CertificateLimits(List.of("orders"), false)).of(all).toString())
+        .doesNotContain("wages");
+  }
+}
