@@ -36,8 +36,9 @@ final class TaskReport {
     return Findings.problem(
         ServerFindingKind.SERVER_FINDING_KIND_TASK_FAILS,
         task.name(),
-        "the agent's task %s keeps failing (%s), so its work is not done; the agent keeps trying; see: journalctl -u primacy-agent"
-            .formatted(task.name(), task.cause().lines().findFirst().orElse("")));
+        "the agent's task %s keeps failing (%s), so its work is not done; the agent keeps trying"
+            .formatted(task.name(), task.cause().lines().findFirst().orElse("")),
+        "see: journalctl -u primacy-agent");
   }
 
   void setGauges(GaugeReadings page) {

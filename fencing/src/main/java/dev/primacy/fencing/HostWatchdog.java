@@ -209,7 +209,10 @@ public final class HostWatchdog implements AutoCloseable {
         .or(() -> failure)
         .map(why ->
             Findings.problem(
-                ServerFindingKind.SERVER_FINDING_KIND_WATCHDOG_UNUSABLE, "", sentence(why)))
+                ServerFindingKind.SERVER_FINDING_KIND_WATCHDOG_UNUSABLE,
+                "",
+                sentence(why),
+                "to do without it, remove agent.watchdog and restart the agent"))
         .ifPresentOrElse(
             details::addFindings, () -> details.setWatchdog(settings.device().toString()));
   }

@@ -19,17 +19,6 @@ public final class Findings {
   private final Map<String, List<ServerFinding>> bySubject = new ConcurrentSkipListMap<>();
 
   /**
-   * Returns a finding that makes {@code check} fail.
-   *
-   * @param name tells it from others of its kind, such as a slot's name; may be empty
-   * @param sentence what happened, what it means and what to type; it is shown after "node: " to
-   *     every reader, so it must not hold the text or the output of a user's command
-   */
-  public static ServerFinding problem(ServerFindingKind kind, String name, String sentence) {
-    return ServerFinding.newBuilder().setKind(kind).setName(name).setCause(sentence).build();
-  }
-
-  /**
    * Returns a finding that makes {@code check} fail. Every reader sees it, so it must not hold the
    * text or the output of a user's command.
    *
@@ -51,11 +40,6 @@ public final class Findings {
   public static ServerFinding warning(
       ServerFindingKind kind, String name, String message, String remedy) {
     return problem(kind, name, message, remedy).toBuilder().setWarning(true).build();
-  }
-
-  /** Like {@link #problem}, but {@code check} passes. */
-  public static ServerFinding warning(ServerFindingKind kind, String name, String sentence) {
-    return problem(kind, name, sentence).toBuilder().setWarning(true).build();
   }
 
   /** Returns the message and the remedy as one line. */

@@ -54,7 +54,7 @@ public record ArchiveFindings(ClusterView view, Map<NodeId, ServerDetails> detai
         .setKind(SERVER_FINDING_KIND_ARCHIVER_OFF)
         .setWarning(isPending)
         .setCause(
-            "%s, unlike on %s, so %s; %s"
+            "%s, unlike on %s, so %s"
                 .formatted(
                     of(id).getArchiver().getMode().equals("off")
                         ? "archive_mode is off"
@@ -62,11 +62,12 @@ public record ArchiveFindings(ClusterView view, Map<NodeId, ServerDetails> detai
                     other,
                     isPrimary(id)
                         ? "nothing is archived now"
-                        : "archiving would stop after a failover to this node",
-                    isPending
-                        ? "the restart corrects that"
-                        : "remove this host's own setting, and set it for all nodes: primacy config edit "
-                            + view.state().id().name()))
+                        : "archiving would stop after a failover to this node"))
+        .setRemedy(
+            isPending
+                ? "the restart corrects that"
+                : "remove this host's own setting, and set it for all nodes: primacy config edit "
+                    + view.state().id().name())
         .build();
   }
 

@@ -39,21 +39,22 @@ final class UpstreamFinding {
             .setKind(ServerFindingKind.SERVER_FINDING_KIND_UPSTREAM_NOT_USED)
             .setName(tag.name())
             .setWarning(mistake.isEmpty())
-            .setCause(
-                mistake.map(m -> ofMistake(state, tag, m)).orElseGet(() -> ofDetour(view, id, tag)))
+            .setRemedy(
+                mistake.isEmpty()
+                    ? ""
+                    : "correct the tag in its primacy.yaml, and type: primacy reload " + state.id())
+            .setCause(mistake.map(m -> ofMistake(tag, m)).orElseGet(() -> ofDetour(view, id, tag)))
             .build());
   }
 
-  private static String ofMistake(ClusterState state, NodeId tag, UpstreamTags.Mistake mistake) {
+  private static String ofMistake(NodeId tag, UpstreamTags.Mistake mistake) {
     String what =
         switch (mistake) {
           case ITSELF -> "which is this node itself";
           case UNKNOWN_NODE -> "but the cluster has no such node";
           case CYCLE -> "whose own upstream leads back to this node";
         };
-    return ("agent.tags.upstream names %s, %s, so it streams from the primary; correct the tag in"
-            + " its primacy.yaml, and type: primacy reload %s")
-        .formatted(tag, what, state.id());
+    return "agent.tags.upstream names %s, %s, so it streams from the primary".formatted(tag, what);
   }
 
   private static String ofDetour(ClusterView view, NodeId id, NodeId tag) {

@@ -80,7 +80,7 @@ final class ArchiveFindingsTest {
     return String.join(
         "",
         status.getDetails().getFindingsList().stream()
-            .map(f -> f.getKind() + f.getCause())
+            .map(f -> f.getKind() + f.getCause() + "; " + f.getRemedy())
             .toList());
   }
 }

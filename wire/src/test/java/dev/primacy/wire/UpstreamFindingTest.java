@@ -30,7 +30,7 @@ final class UpstreamFindingTest {
 
     ServerFinding finding = UpstreamFinding.of(cluster.view(), node("c")).orElseThrow();
 
-    assertThat(finding.getCause()).contains(words);
+    assertThat(finding.getCause() + "; " + finding.getRemedy()).contains(words);
     assertThat(finding.getWarning()).isEqualTo(isWarning);
   }
 

@@ -2,6 +2,7 @@ package dev.primacy.agent.adoption;
 
 import dev.primacy.agent.copy.CopySpace;
 import dev.primacy.os.Deadline;
+import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
@@ -42,7 +43,8 @@ final class DiskStep implements HostStep {
           () -> LostAndFound.makeReadable(data));
     }
     if (contents instanceof DataDirectory.Contents.Data) {
-      LostAndFound.otherUnreadable(data).forEach(file -> plan.note(LostAndFound.describe(file)));
+      LostAndFound.otherUnreadable(data)
+          .forEach(file -> plan.note(Findings.describe(LostAndFound.createFinding(file))));
       notePlaces(config, plan);
       noteRoom(config, plan);
     }

@@ -2,6 +2,7 @@ package dev.primacy.agent.adoption;
 
 import dev.primacy.agent.logical.SlotSupport;
 import dev.primacy.agent.settings.UnprotectedWriters;
+import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
@@ -123,7 +124,8 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
 
   private void checkCommits() throws SQLException {
     if (server.isPrimary() && server.config().cluster().policy().required() > 0) {
-      UnprotectedWriters.find(server.session()).forEach(writer -> plan.note(writer.getCause()));
+      UnprotectedWriters.find(server.session())
+          .forEach(writer -> plan.note(Findings.describe(writer)));
     }
     boolean forAllRoles =
         server.holds(

@@ -206,8 +206,9 @@ public final class AgentPorts implements AutoCloseable {
                     Findings.problem(
                         ServerFindingKind.SERVER_FINDING_KIND_HEALTH_PORT_TAKEN,
                         "",
-                        "the agent cannot listen on %s (%s), so load balancers do not learn this node's role from it; end the program that has the port: ss -ltnp"
-                            .formatted(address, e.getMessage())))
+                        "the agent cannot listen on %s (%s), so load balancers do not learn this node's role from it"
+                            .formatted(address, e.getMessage()),
+                        "end the program that has the port: ss -ltnp"))
                 : List.of());
       }
       return false;

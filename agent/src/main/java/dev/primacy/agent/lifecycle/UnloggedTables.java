@@ -132,13 +132,18 @@ public final class UnloggedTables {
       instance.findings().publish(SUBJECT, List.of());
     } catch (IOException | SQLException e) {
       String sentence =
-          "the agent cannot finish its work on unlogged tables, and tries again (%s); if a GiST index of such a table gives errors, run: reindex index NAME"
+          "the agent cannot finish its work on unlogged tables, and tries again (%s)"
               .formatted(FailureText.of(e));
       instance
           .findings()
           .publish(
               SUBJECT,
-              List.of(Findings.problem(SERVER_FINDING_KIND_UNLOGGED_TABLES, "", sentence)));
+              List.of(
+                  Findings.problem(
+                      SERVER_FINDING_KIND_UNLOGGED_TABLES,
+                      "",
+                      sentence,
+                      "if a GiST index of such a table gives errors, run: reindex index NAME")));
     }
   }
 

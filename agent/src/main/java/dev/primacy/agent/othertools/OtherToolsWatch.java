@@ -44,8 +44,8 @@ public final class OtherToolsWatch implements AutoCloseable {
     return Findings.problem(
         ServerFindingKind.SERVER_FINDING_KIND_OTHER_FAILOVER_TOOL,
         tool.name(),
-        "%s, and two failover tools can make two primaries; to end that: %s"
-            .formatted(tool.problem(), tool.remedy()));
+        "%s, and two failover tools can make two primaries".formatted(tool.problem()),
+        "to end that: %s".formatted(tool.remedy()));
   }
 
   public List<ServerFinding> findings() {

@@ -130,7 +130,8 @@ final class CloneMethods {
               ServerFindingKind.SERVER_FINDING_KIND_REBUILD_FALLS_BACK,
               way,
               "this node cannot get its data from %s, and is cloned in another way: %s"
-                  .formatted(way, reason)));
+                  .formatted(way, reason),
+              ""));
       instance.findings().publish(SUBJECT, List.copyOf(failures.values()));
     }
     return false;

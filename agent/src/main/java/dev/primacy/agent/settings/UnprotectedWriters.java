@@ -60,10 +60,10 @@ public final class UnprotectedWriters {
             ? "no setting changes that, so compare its tables after a failover, or use a subscription of PostgreSQL"
             : "run %s: %s".formatted(row.getString("place"), statement);
     String sentence =
-        "%s has synchronous_commit = %s, so a failover may lose its last commits without an error; %s"
-            .formatted(writer, row.getString("level"), remedy);
-    return Findings.problem(SERVER_FINDING_KIND_UNPROTECTED_WRITER, writer, sentence).toBuilder()
-        .setOther(remedy)
+        "%s has synchronous_commit = %s, so a failover may lose its last commits without an error"
+            .formatted(writer, row.getString("level"));
+    return Findings.problem(SERVER_FINDING_KIND_UNPROTECTED_WRITER, writer, sentence, remedy)
+        .toBuilder()
         .setWarning(statement.isEmpty())
         .build();
   }

@@ -129,10 +129,9 @@ final class ArchivedHistories {
     return Findings.problem(
         SERVER_FINDING_KIND_FOREIGN_TIMELINE,
         HistoryFiles.name(followed),
-        ("another server, such as a restored copy, has archived timeline %d; a restore would follow"
-                + " it instead of this cluster's timeline %d; stop that server's archiving, then"
-                + " move the cluster to a higher timeline: primacy switchover")
-            .formatted(followed, own));
+        "another server, such as a restored copy, has archived timeline %d; a restore would follow it instead of this cluster's timeline %d"
+            .formatted(followed, own),
+        "stop that server's archiving, then move the cluster to a higher timeline: primacy switchover");
   }
 
   private ServerFinding clash(int number) {
@@ -143,18 +142,17 @@ final class ArchivedHistories {
     return Findings.problem(
         SERVER_FINDING_KIND_TIMELINE_CLASH,
         HistoryFiles.name(number),
-        ("the archive has another server's timeline %d, and this cluster uses that number too; a"
-                + " restore can get that server's rows; stop its archiving, then %s")
-            .formatted(number, repair));
+        "the archive has another server's timeline %d, and this cluster uses that number too; a restore can get that server's rows"
+            .formatted(number),
+        "stop its archiving, then %s".formatted(repair));
   }
 
   static ServerFinding possibleClash(int number) {
     return Findings.warning(
         SERVER_FINDING_KIND_TIMELINE_CLASH,
         HistoryFiles.name(number),
-        ("%s waits for the archive, and all WAL behind it; if the archive works and has another"
-                + " server's file of that name, move all files whose names begin with %08X out of"
-                + " it; with backup.restore_command, Primacy avoids such numbers")
-            .formatted(HistoryFiles.name(number), number));
+        "%s waits for the archive, and all WAL behind it".formatted(HistoryFiles.name(number)),
+        "if the archive works and has another server's file of that name, move all files whose names begin with %08X out of it; with backup.restore_command, Primacy avoids such numbers"
+            .formatted(number));
   }
 }

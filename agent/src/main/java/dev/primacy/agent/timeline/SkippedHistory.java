@@ -127,14 +127,14 @@ final class SkippedHistory {
             ? Findings.problem(
                 SERVER_FINDING_KIND_HISTORY_NOT_ARCHIVED,
                 name,
-                ("%s, the file of a skipped timeline number, was not found in the archive; %s; the agent"
-                        + " archives it as soon as archive_command and backup.restore_command work")
-                    .formatted(name, danger))
+                "%s, the file of a skipped timeline number, was not found in the archive; %s"
+                    .formatted(name, danger),
+                "the agent archives it as soon as archive_command and backup.restore_command work")
             : Findings.warning(
                 SERVER_FINDING_KIND_HISTORY_NOT_ARCHIVED,
                 name,
-                ("the archive has refused %s, the file of a skipped timeline number, and may already have"
-                        + " it; %s; to let Primacy find out, set backup.restore_command")
-                    .formatted(name, danger)));
+                "the archive has refused %s, the file of a skipped timeline number, and may already have it; %s"
+                    .formatted(name, danger),
+                "to let Primacy find out, set backup.restore_command"));
   }
 }

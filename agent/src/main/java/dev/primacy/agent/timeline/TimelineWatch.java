@@ -236,11 +236,10 @@ public final class TimelineWatch {
     return Findings.problem(
         SERVER_FINDING_KIND_HISTORY_NOT_STREAMED,
         HistoryFiles.name(numbers.getLast()),
-        ("%s does not fetch the history files of skipped timeline numbers, so a restore from its"
-                + " WAL would end early without an error; copy %s from %s to its directory if"
-                + " missing there, then type: primacy config set backup.history_copied_up_to=%d")
+        "%s does not fetch the history files of skipped timeline numbers, so a restore from its WAL would end early without an error"
+            .formatted(String.join(", ", streamers)),
+        "copy %s from %s to its directory if missing there, then type: primacy config set backup.history_copied_up_to=%d"
             .formatted(
-                String.join(", ", streamers),
                 numbers.stream().map(HistoryFiles::name).collect(Collectors.joining(" ")),
                 instance.directory().wal(),
                 numbers.getLast()));

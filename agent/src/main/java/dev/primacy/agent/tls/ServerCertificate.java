@@ -26,13 +26,15 @@ import javax.net.ssl.X509TrustManager;
  * @param chain the certificate and its issuers; empty if the server has no TLS
  */
 record ServerCertificate(List<X509Certificate> chain, List<X509Certificate> roots) {
+  static final String NO_TLS = "it offers no TLS";
+
   private static final Duration SOON = Duration.ofDays(30);
   private static final int FEWEST_RSA_BITS = 2048; // with fewer, PostgreSQL may not start
 
   /** Says why this is not the server at {@code host}, whatever the date is. */
   Optional<String> fault(String host) {
     if (chain.isEmpty()) {
-      return Optional.of("it offers no TLS");
+      return Optional.of(NO_TLS);
     }
     if (hasWeakKey()) {
       return Optional.of("its RSA key has fewer than " + FEWEST_RSA_BITS + " bits");

@@ -5,13 +5,13 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_TLS_NOT_R
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNVERIFIED_SERVER;
 
 import dev.primacy.api.v1.ServerFinding;
-import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
+import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.ServerTlsSettings;
 import dev.primacy.postgres.datadir.DataDirectory;
@@ -41,6 +41,7 @@ public final class TlsWatch implements AutoCloseable {
   private static final Logger LOGGER = LoggerFactory.getLogger(TlsWatch.class);
   private static final Duration PAUSE = Duration.ofSeconds(10);
   private static final Duration SHORT_PAUSE = Duration.ofSeconds(2);
+  private static final String NO_ANSWER = ": it does not answer";
 
   private final LocalInstance instance;
   private final BackgroundTask rounds = BackgroundTask.named("postgres-tls");
@@ -145,7 +146,7 @@ public final class TlsWatch implements AutoCloseable {
     }
     found.stream()
         .filter(one -> !findings.contains(one))
-        .forEach(one -> LOGGER.warn("{}", one.getCause()));
+        .forEach(one -> LOGGER.warn("{}", Findings.describe(one)));
     if (findings.isEmpty() && !found.isEmpty() && !rounds.isDue()) {
       rounds.postpone(SHORT_PAUSE);
     }
@@ -177,7 +178,7 @@ public final class TlsWatch implements AutoCloseable {
             found.add(unverified(name, reason));
           }
         }
-        case ServerVerifier.Silent _ -> obstacles.add(name + ": it does not answer");
+        case ServerVerifier.Silent _ -> obstacles.add(name + NO_ANSWER);
       }
     }
     if (!required && !all.isEmpty()) {
@@ -203,13 +204,17 @@ public final class TlsWatch implements AutoCloseable {
       throws IOException {
     LocalServerSettings config = instance.config();
     if (config.tls().mode() != PostgresTls.Mode.AUTO) {
-      return Optional.of(notRequired("until agent.postgres.tls.mode is auto"));
+      return Optional.of(
+          notRequired(
+              "until agent.postgres.tls.mode is auto",
+              "set that on its host, then: primacy reload"));
     }
     if (!obstacles.isEmpty()) {
       return Optional.of(
           notRequired(
               "until it can verify PostgreSQL on all nodes (%s)"
-                  .formatted(String.join("; ", obstacles))));
+                  .formatted(String.join("; ", obstacles)),
+              chooseRemedy(obstacles)));
     }
     if (!closed) {
       config.tlsDirectory().require(true);
@@ -218,44 +223,52 @@ public final class TlsWatch implements AutoCloseable {
     return Optional.empty();
   }
 
-  private ServerFinding notRequired(String until) {
-    return finding(
+  /** An adopted or restored server keeps its own {@code ssl} and its own certificate. */
+  private static String chooseRemedy(List<String> obstacles) {
+    if (obstacles.stream().anyMatch(each -> each.endsWith(ServerCertificate.NO_TLS))) {
+      return "to switch TLS on: primacy config set parameters.ssl=on";
+    }
+    return obstacles.stream().allMatch(each -> each.endsWith(NO_ANSWER))
+        ? "start those servers"
+        : "set agent.postgres.tls.cert_file on those hosts to a certificate that all nodes trust: see docs/guides/security.md";
+  }
+
+  private ServerFinding notRequired(String until, String remedy) {
+    return Findings.warning(
         SERVER_FINDING_KIND_TLS_NOT_REQUIRED,
         "",
         (instance.config().tlsDirectory().isEncrypted()
                 ? "this node replicates with TLS, but checks no certificate "
                 : "this node replicates without requiring TLS ")
-            + until);
+            + until,
+        remedy);
   }
 
   private static ServerFinding unverified(String node, String reason) {
-    return finding(
+    return Findings.problem(
         SERVER_FINDING_KIND_UNVERIFIED_SERVER,
         node,
         ("PostgreSQL on %1$s cannot be verified: %2$s. Standbys cannot connect to it, so commits may"
-                + " stop if %1$s is primary; give it a certificate with its name from a CA that all nodes"
-                + " trust: see docs/guides/security.md")
-            .formatted(node, reason));
+                + " stop if %1$s is primary")
+            .formatted(node, reason),
+        "give it a certificate with its name from a CA that all nodes trust: see docs/guides/security.md");
   }
 
   private static ServerFinding badDate(String node, String reason) {
-    return problem(
-        ("PostgreSQL on %s: %s. Replication accepts a wrong date, but applications that verify"
-                + " their server do not; renew the certificate")
-            .formatted(node, reason));
+    return Findings.problem(
+        SERVER_FINDING_KIND_CERTIFICATE,
+        "",
+        "PostgreSQL on %s: %s. Replication accepts a wrong date, but applications that verify their server do not"
+            .formatted(node, reason),
+        "renew the certificate");
   }
 
   private static ServerFinding problem(String sentence) {
-    return finding(SERVER_FINDING_KIND_CERTIFICATE, "", sentence);
-  }
-
-  private static ServerFinding finding(ServerFindingKind kind, String node, String sentence) {
-    return ServerFinding.newBuilder()
-        .setKind(kind)
-        .setName(node)
-        .setCause(sentence)
-        .setWarning(kind == SERVER_FINDING_KIND_TLS_NOT_REQUIRED)
-        .build();
+    return Findings.problem(
+        SERVER_FINDING_KIND_CERTIFICATE,
+        "",
+        sentence,
+        "correct the files on that host; the agent reads them again by itself");
   }
 
   /** A round that still runs writes no file after this. */

@@ -6,7 +6,6 @@ import dev.primacy.agent.server.DivergedServers;
 import dev.primacy.agent.server.OrdinaryUser;
 import dev.primacy.agent.server.TestCluster;
 import dev.primacy.agent.server.TestServer;
-import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.cluster.BackupSettings;
 import dev.primacy.core.cluster.CloneSettings;
@@ -18,6 +17,7 @@ import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.order.CloneOptions;
 import dev.primacy.core.order.Goal;
+import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.SqlText;
 import java.io.IOException;
@@ -133,7 +133,7 @@ abstract class ArchivingFixture {
     return server.details().getFindingsList().stream()
         .filter(
             found -> found.getKind() == ServerFindingKind.SERVER_FINDING_KIND_REBUILD_FALLS_BACK)
-        .map(ServerFinding::getCause)
+        .map(Findings::describe)
         .toList();
   }
 

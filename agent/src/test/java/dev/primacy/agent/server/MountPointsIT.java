@@ -13,6 +13,7 @@ import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.os.Deadline;
+import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.datadir.Tablespaces;
 import dev.primacy.postgres.disk.LostAndFound;
@@ -145,7 +146,8 @@ class MountPointsIT {
   }
 
   private static boolean reports(TestServer server, String words) {
-    return server.details().getFindingsList().stream().anyMatch(f -> f.getCause().contains(words));
+    return server.details().getFindingsList().stream()
+        .anyMatch(f -> Findings.describe(f).contains(words));
   }
 
   private static void awaitObserving(List<TestServer> servers, Callable<Boolean> condition) {

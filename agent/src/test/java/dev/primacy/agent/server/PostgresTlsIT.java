@@ -24,6 +24,7 @@ import dev.primacy.monitor.ConnectionProbe;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.PostgresTls;
 import dev.primacy.postgres.session.SessionOptions;
@@ -70,7 +71,10 @@ class PostgresTlsIT {
           a.config.hbaFile(), "host all,replication all all trust\n", StandardOpenOption.APPEND);
 
       give(b, ca, ca.issueForHost(HOST, VALID, id_kp_serverAuth));
-      awaitFinding(b, SERVER_FINDING_KIND_TLS_NOT_REQUIRED, "(a: it offers no TLS)");
+      awaitFinding(
+          b,
+          SERVER_FINDING_KIND_TLS_NOT_REQUIRED,
+          "(a: it offers no TLS); to switch TLS on: primacy config set parameters.ssl=on");
       TestCluster.attach(b, a, 12);
       logInWithoutTls(a, "primacy?");
 
@@ -293,7 +297,7 @@ class PostgresTlsIT {
   private void awaitFinding(TestServer server, ServerFindingKind kind, String words) {
     awaitAsserted(() ->
         assertThat(server.details().getFindingsList())
-            .anyMatch(f -> f.getKind() == kind && f.getCause().contains(words)));
+            .anyMatch(f -> f.getKind() == kind && Findings.describe(f).contains(words)));
   }
 
   private void await(Callable<Boolean> condition) {

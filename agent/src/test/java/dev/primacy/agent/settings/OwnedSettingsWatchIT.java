@@ -12,6 +12,7 @@ import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -106,7 +107,7 @@ class OwnedSettingsWatchIT {
     }
     primary.local.noteGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
     for (ServerFinding writer : found) {
-      execute(writer.getCause().replaceFirst(".*: ", ""));
+      execute(Findings.describe(writer).replaceFirst(".*: ", ""));
     }
     TestCluster.await().until(() -> writers().isEmpty());
   }

@@ -19,6 +19,7 @@ import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.wal.OrderedTimeline;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -137,7 +138,7 @@ class TimelineWatchIT {
       configure(a);
       await(a, () -> reports(a, SERVER_FINDING_KIND_HISTORY_NOT_STREAMED));
       assertThat(a.details().getFindingsList())
-          .anyMatch(f -> f.getCause().contains("copy 00000003.history from"));
+          .anyMatch(f -> Findings.describe(f).contains("copy 00000003.history from"));
     } finally {
       running.destroyForcibly().waitFor();
     }

@@ -106,7 +106,9 @@ public final class ServerDiagnostics {
                   .formatted(other, cause),
               "correct it, " + reload);
       case SERVER_FINDING_KIND_HOST_FILE_REFUSED ->
-          report("primacy.yaml was changed: " + cause, "if you correct the file, " + reload);
+          report(
+              "primacy.yaml was changed: " + cause,
+              "to test the file, type on that host: primacy check-config");
       case SERVER_FINDING_KIND_CONFIGURATION_REFUSED ->
           report(
               "cannot use version %s of the configuration, and %s: %s"

@@ -91,7 +91,7 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
               node.getState().equals("unresponsive")
                   ? "its PostgreSQL server does not answer"
                   : "its PostgreSQL server is not running (%s)".formatted(formatState()),
-              SEE_LOG);
+              PauseDiagnostics.isPaused(cluster) ? "start it by hand, or end the pause" : SEE_LOG);
       case TAKEOVER_OBSTACLE_NOT_STREAMING ->
           node.getState().equals("catching_up")
               ? report("it still fetches older WAL", "wait until it has caught up")

@@ -81,11 +81,12 @@ public final class WriteGapDiagnostics {
     String others = TakeoverDiagnostics.alsoReady(cluster);
     boolean alone = gap.getRequired() == 0 && cluster.getDurability().getRequired() > 0;
     return "a failover would work now, to %s%s; writes would pause for %s%s"
-        .formatted(
-            gap.getCandidate(),
-            others.isEmpty() ? "" : " or else " + others,
-            time(gap),
-            alone ? ", and then wait for no standby" : "");
+            .formatted(
+                gap.getCandidate(),
+                others.isEmpty() ? "" : " or else " + others,
+                time(gap),
+                alone ? ", and then wait for no standby" : "")
+        + describeLoss(cluster);
   }
 
   /** Whether the diagnostic already says what {@link #findReplay} would say of the node. */
@@ -126,6 +127,12 @@ public final class WriteGapDiagnostics {
     String has = " has %s of WAL to replay".formatted(Amounts.bytes(node.getReplayBacklogBytes()));
     return Optional.of(
         REPLAY_BEHIND.createFor(node.getName(), node.getName() + has + pace, remedy));
+  }
+
+  private static String describeLoss(ClusterStatus cluster) {
+    return cluster.hasPolicy() && cluster.getDurability().getRequired() == 0
+        ? "; it may lose the last commits, because they wait for no standby"
+        : "";
   }
 
   private static boolean isStalled(ReplayPace pace) {

@@ -175,4 +175,10 @@ final class DiagnosticsTest {
             new LimitedAnswers(new CertificateLimits(List.of("orders"), false)).of(all).toString())
         .doesNotContain("wages");
   }
+
+  @Test
+  void theFailoverOfAnAsynchronousClusterNamesItsPrice() {
+    cluster.getPolicyBuilder().setRequired(0);
+    assertThat(diagnose().getLast().getMessage()).contains("would work now", "may lose");
+  }
 }

@@ -55,11 +55,7 @@ public final class LostAndFound {
   /** Reports those that are left, and the host's other files that PostgreSQL cannot read. */
   public static List<ServerFinding> review(DataDirectory data) throws IOException {
     return Stream.concat(unreadable(data).stream(), otherUnreadable(data).stream())
-        .map(path ->
-            Findings.warning(
-                ServerFindingKind.SERVER_FINDING_KIND_UNREADABLE_FILE,
-                path.toString(),
-                describe(path)))
+        .map(LostAndFound::createFinding)
         .toList();
   }
 
@@ -69,8 +65,13 @@ public final class LostAndFound {
         .toList();
   }
 
-  public static String describe(Path unreadable) {
-    return "PostgreSQL cannot read %1$s, so a rewind or clone from this node would fail; move it away, or type as root: chown -R %2$s %1$s"
-        .formatted(unreadable, System.getProperty("user.name"));
+  public static ServerFinding createFinding(Path unreadable) {
+    return Findings.warning(
+        ServerFindingKind.SERVER_FINDING_KIND_UNREADABLE_FILE,
+        unreadable.toString(),
+        "PostgreSQL cannot read %s, so a rewind or clone from this node would fail"
+            .formatted(unreadable),
+        "move it away, or type as root: chown -R %s %s"
+            .formatted(System.getProperty("user.name"), unreadable));
   }
 }

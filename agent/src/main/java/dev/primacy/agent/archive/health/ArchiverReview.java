@@ -82,9 +82,9 @@ final class ArchiverReview {
     return Findings.problem(
         SERVER_FINDING_KIND_ARCHIVER_FAILS,
         "archive_command",
-        ("archive_mode is %s, but archive_command is empty; nothing is archived, and pg_wal grows"
-                + " until its disk is full; to set the command: primacy config edit")
-            .formatted(mode));
+        "archive_mode is %s, but archive_command is empty; nothing is archived, and pg_wal grows until its disk is full"
+            .formatted(mode),
+        "to set the command: primacy config edit");
   }
 
   /** Only a warning: many clusters without an archive use this to save a later restart. */
@@ -92,21 +92,21 @@ final class ArchiverReview {
     return Findings.warning(
         SERVER_FINDING_KIND_ARCHIVER_OFF,
         "archive_command",
-        "archive_command reports success and stores nothing, so there is no archive to restore"
-            + " from; to set a real command: primacy config edit");
+        "archive_command reports success and stores nothing, so there is no archive to restore from",
+        "to set a real command: primacy config edit");
   }
 
   private static ServerFinding fails(Archiver found, Path log) {
     return Findings.problem(
         SERVER_FINDING_KIND_ARCHIVER_FAILS,
         found.getFailingFile(),
-        "the archiver has been failing on %s for %s, and %s; %s; PostgreSQL's log on this host says why: tail -n 50 %s"
+        "the archiver has been failing on %s for %s, and %s; %s"
             .formatted(
                 found.getFailingFile(),
                 Amounts.millis(found.getFailingMillis()),
                 queue(found),
-                MEANING,
-                log));
+                MEANING),
+        "PostgreSQL's log on this host says why: tail -n 50 %s".formatted(log));
   }
 
   private static Optional<ServerFinding> lags(
@@ -114,13 +114,21 @@ final class ArchiverReview {
     if (found.getOldestWaitingMillis() <= maxDelay.toMillis()) {
       return Optional.empty();
     }
-    String sentence =
+    return Optional.of(
         stuck > maxDelay.toMillis()
-            ? "the archiver has not finished %s in %s, and %s; %s; its command may hang; to see it, type on this host: ps axf | grep -A3 '[a]rchiver'"
-                .formatted(next, Amounts.millis(stuck), queue(found), MEANING)
-            : "the archiver works, but is behind: %s, the oldest for %s (more than backup.max_archive_delay); %s; if it does not catch up, make it faster (pgBackRest: archive-async, process-max)"
-                .formatted(queue(found), Amounts.millis(found.getOldestWaitingMillis()), MEANING);
-    return Optional.of(Findings.problem(SERVER_FINDING_KIND_ARCHIVER_LAGS, "", sentence));
+            ? Findings.problem(
+                SERVER_FINDING_KIND_ARCHIVER_LAGS,
+                "",
+                "the archiver has not finished %s in %s, and %s; %s; its command may hang"
+                    .formatted(next, Amounts.millis(stuck), queue(found), MEANING),
+                "to see it, type on this host: ps axf | grep -A3 '[a]rchiver'")
+            : Findings.problem(
+                SERVER_FINDING_KIND_ARCHIVER_LAGS,
+                "",
+                "the archiver works, but is behind: %s, the oldest for %s (more than backup.max_archive_delay); %s"
+                    .formatted(
+                        queue(found), Amounts.millis(found.getOldestWaitingMillis()), MEANING),
+                "if it does not catch up, make it faster (pgBackRest: archive-async, process-max)"));
   }
 
   private static String queue(Archiver found) {

@@ -203,14 +203,19 @@ final class TrialFetch {
     if (isHole) {
       rounds.postpone(interval());
     }
-    return Findings.problem(
-        SERVER_FINDING_KIND_ARCHIVE_NOT_READABLE,
-        isHole ? file : "",
-        isHole
-            ? "the archive has later files, but lacks %s, although archive_command reported success; a restore from an older backup would end there without an error; take a new backup now"
-                .formatted(file)
-            : "PostgreSQL has archived %s, but %s; a restore on this host would fail or end early; check that archive_command stores files where every host can read them; for the output, type on this host: journalctl -u primacy-agent -g 'trial fetch'"
-                .formatted(file, why));
+    return isHole
+        ? Findings.problem(
+            SERVER_FINDING_KIND_ARCHIVE_NOT_READABLE,
+            file,
+            "the archive has later files, but lacks %s, although archive_command reported success; a restore from an older backup would end there without an error"
+                .formatted(file),
+            "take a new backup now")
+        : Findings.problem(
+            SERVER_FINDING_KIND_ARCHIVE_NOT_READABLE,
+            "",
+            "PostgreSQL has archived %s, but %s; a restore on this host would fail or end early"
+                .formatted(file, why),
+            "check that archive_command stores files where every host can read them; for the output, type on this host: journalctl -u primacy-agent -g 'trial fetch'");
   }
 
   /** Returns what went wrong, without the command's output. */

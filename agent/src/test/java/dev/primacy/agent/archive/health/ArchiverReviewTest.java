@@ -2,7 +2,7 @@ package dev.primacy.agent.archive.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.postgres.Findings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,7 +89,7 @@ final class ArchiverReviewTest {
     return review
         .of(read, waiting, NOW, Duration.ofMinutes(5), Path.of("log"))
         .finding()
-        .map(ServerFinding::getCause)
+        .map(Findings::describe)
         .orElse("");
   }
 }

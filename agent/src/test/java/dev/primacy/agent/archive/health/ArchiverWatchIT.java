@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.agent.server.OrdinaryUser;
 import dev.primacy.agent.server.TestCluster;
 import dev.primacy.agent.server.TestServer;
-import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.cluster.BackupSettings;
 import dev.primacy.core.cluster.CloneSettings;
 import dev.primacy.core.cluster.ClusterConfiguration;
@@ -13,6 +12,7 @@ import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.postgres.Findings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -146,7 +146,7 @@ class ArchiverWatchIT {
   private static List<String> findings(TestServer server) {
     return server.details().getFindingsList().stream()
         .filter(f -> f.getKind().name().matches(".*(ARCHIVER_.*|ARCHIVE_NOT_READABLE)"))
-        .map(ServerFinding::getCause)
+        .map(Findings::describe)
         .toList();
   }
 }
