@@ -153,6 +153,7 @@ class ServerReleaseIT {
       List.of(a, b).forEach(server -> server.local.noteGoal(new Goal.Observe(false, true)));
       a.does(new LocalEffect.TakeOver(20, Optional.empty()));
       b.does(new LocalEffect.TakeOver(20, Optional.of(a.address())));
+      List.of(a, b).forEach(TestServer::manage);
       TestCluster.attach(b, a, 21);
       for (TestServer server : List.of(a, b)) {
         assertThat(ConfigurationFiles.inForce(server.config).toString())
@@ -274,6 +275,7 @@ class ServerReleaseIT {
     server.does(step);
     server.does(step);
     assertThat(server.facts().token()).isEmpty();
+    server.local.close();
   }
 
   private static void commit(TestServer server) throws SQLException {
