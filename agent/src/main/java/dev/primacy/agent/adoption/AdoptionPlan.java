@@ -3,6 +3,7 @@ package dev.primacy.agent.adoption;
 import dev.primacy.api.v1.AdoptionObstacle;
 import dev.primacy.api.v1.NodeAdoptionPlan;
 import dev.primacy.os.Deadline;
+import dev.primacy.postgres.gate.ChangeGate;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -15,16 +16,13 @@ import java.util.List;
  */
 public final class AdoptionPlan {
   private final NodeAdoptionPlan.Builder words = NodeAdoptionPlan.newBuilder();
-  private final List<Action> actions = new ArrayList<>();
+  private final List<ChangeGate.Change> actions = new ArrayList<>();
 
-  /** Makes one change. It may be interrupted anywhere, and is then planned and run again. */
-  @FunctionalInterface
-  public interface Action {
-    void run() throws IOException, SQLException;
-  }
-
-  /** Adds a change. Changes are made in this order, and only if there is no obstacle. */
-  public void change(String description, Action action) {
+  /**
+   * Adds a change. Changes are made in this order, and only if there is no obstacle. One may be
+   * interrupted anywhere, and is then planned and run again.
+   */
+  public void change(String description, ChangeGate.Change action) {
     words.addChanges(description);
     actions.add(action);
   }
@@ -59,7 +57,7 @@ public final class AdoptionPlan {
       AdoptionObstacle first = words.getObstacles(0);
       return EffectOutcome.failed(first.getProblem() + "; " + first.getRemedy());
     }
-    for (Action action : actions) {
+    for (ChangeGate.Change action : actions) {
       if (deadline.isGivenUp()) {
         return EffectOutcome.failed("the adoption was cancelled");
       }

@@ -12,6 +12,7 @@ import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.wal.WalFileNames;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -79,7 +80,7 @@ final class ArchiveComparison {
     instance.findings().publish(SUBJECT, found.filter(_ -> lasts).stream().toList());
     lastRefused = refused;
     forgetArchived(view, hole);
-    Files.deleteIfExists(scratchFile());
+    instance.gate().run(ChangeKind.STATE_DIRECTORY, () -> Files.deleteIfExists(scratchFile()));
   }
 
   private Optional<ServerFinding> compareFrom(View view, String refused)

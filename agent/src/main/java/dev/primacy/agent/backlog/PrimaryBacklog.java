@@ -172,10 +172,16 @@ final class PrimaryBacklog {
         String path = waiting.get(name);
         if (path != null && !kept.has(name) && !status.exists(name)) {
           store.check(view);
-          KeptSegments.Source source = draft -> peer.copy(path, chain.segmentBytes(), draft);
+
           instance
               .gate()
-              .run(ChangeKind.ARCHIVE, () -> kept.add(name, chain.segmentBytes(), source));
+              .run(
+                  ChangeKind.ARCHIVE,
+                  () ->
+                      kept.add(
+                          name,
+                          chain.segmentBytes(),
+                          draft -> peer.copy(path, chain.segmentBytes(), draft)));
         }
       }
     } catch (IOException | SQLException e) {

@@ -31,7 +31,7 @@ public enum ChangeKind {
   PAUSE("removes the primary's standby.signal, and restores a suspended apply delay", PAUSED),
   OWNERSHIP("adopts or releases the server", OBSERVED),
   STATE_DIRECTORY(
-      "rotates the server's log, or copies certificates, in its state directory",
+      "writes to its state directory, which also holds the server's log and certificates",
       OBSERVED,
       PAUSED,
       MANAGED),

@@ -6,12 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.primacy.agent.Agent;
+import dev.primacy.agent.server.LocalPostgres;
 import dev.primacy.architecture.ModuleArrows;
 import dev.primacy.architecture.WallClocks;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
 import java.nio.file.StandardCopyOption;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -57,5 +60,38 @@ final class ArchitectureTest {
   void theProgramIsLookedAtAsAWhole(String module) {
     assertThat(PRODUCTION.stream().map(JavaClass::getPackageName))
         .anyMatch(name -> name.startsWith("dev.primacy." + module));
+  }
+
+  @Test
+  void everyChangeOfAServerPassesTheGate() {
+    ChangeRoutes routes =
+        new ChangeRoutes(
+            PRODUCTION,
+            "ChangeGate",
+            // They signal only their own children.
+            "ProgramRunner",
+            "ShellCommand",
+            // The agent's own state, and scratch copies. The server reads none of them.
+            "AgentStateFile",
+            "LeaseFile",
+            "KnownManagersFile",
+            "ReceivedConfiguration",
+            "TrialStart",
+            "ParameterCheck",
+            "BackupVerifier",
+            "WalArchive",
+            "TrialFetch",
+            "ArchivedHistories",
+            // These commits begin through the gate, but may then wait for a standby for ever.
+            "AcknowledgedCommitProbe",
+            "EpochMarkerTable");
+    assertThat(routes.findUngated(Agent.class)).isEmpty();
+  }
+
+  @Test
+  void anObservationOnlyReads() {
+    ChangeRoutes routes = new ChangeRoutes(PRODUCTION, "ProgramRunner");
+    assertThat(routes.findAll(LocalPostgres.class, "observe")).isEmpty();
+    assertThat(routes.findAll(LocalPostgres.class, "observeAndMaintain")).isNotEmpty();
   }
 }
