@@ -192,10 +192,12 @@ public final class TrialStart {
 
   /** Returns whether another trial can get further. */
   private boolean reportAndRemoveCause(String complaint) {
-    reportComplaint(complaint);
     List<String> causes = findCauses(complaint);
     if (!isTlsRefused && ABOUT_TLS.matcher(complaint).find()) {
       isTlsRefused = true;
+      report(
+          causes.isEmpty() ? "ssl" : causes.getFirst(),
+          wouldNotStart(complaint) + "; correct that, or remove all ssl parameters");
       // The next trials run without TLS, so PostgreSQL does not come to its other files.
       smallSettings()
           .forEach((name, file) -> {
@@ -209,6 +211,7 @@ public final class TrialStart {
           });
       return true;
     }
+    reportComplaint(complaint);
     for (String name : causes) {
       List<String> all = items(config.parameters().getOrDefault(name, "")).toList();
       List<String> others = all.stream().filter(item -> !quotes(complaint, item)).toList();
