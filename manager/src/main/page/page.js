@@ -9,7 +9,7 @@ let showsMany = !location.search;
 
 const FENCES = {
   'quorum detached': 'its synchronous standbys had left it',
-  'agent confirmed': 'its agent saw that PostgreSQL had ended',
+  'agent confirmed': 'its agent saw that PostgreSQL had exited',
   'operator override': 'an operator confirmed that it was down',
   'lease expired': 'its lease had expired',
 };

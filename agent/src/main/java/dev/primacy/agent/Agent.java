@@ -388,7 +388,7 @@ public final class Agent implements AutoCloseable {
             + " stopped and writes fail until a primary is chosen again");
     server.quit();
     if (!await(FOR_SERVER_END, this::isDisarmed)) {
-      LOGGER.error("PostgreSQL does not end, so the watchdog will reset this host");
+      LOGGER.error("PostgreSQL does not exit, so the watchdog will reset this host");
     }
   }
 

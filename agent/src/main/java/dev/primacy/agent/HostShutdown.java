@@ -106,7 +106,7 @@ public final class HostShutdown {
         begun
             && Deadline.in(FOR_STOP)
                 .await(INTERVAL, () -> hasEnded(server.observeAndMaintain().server()));
-    LOGGER.info("PostgreSQL {}", ended ? "has stopped" : "still runs; systemd will end it");
+    LOGGER.info("PostgreSQL {}", ended ? "has stopped" : "still runs; systemd will terminate it");
   }
 
   private static boolean hasEnded(ObservedServer server) {

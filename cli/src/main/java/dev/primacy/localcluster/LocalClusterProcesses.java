@@ -156,7 +156,7 @@ public final class LocalClusterProcesses {
     for (RestartableProcess child : all()) {
       if (child.hasEnded()) {
         throw new CommandFailure(
-            Exit.FAILED, "%s ended: %s".formatted(child.name(), child.lastWords()));
+            Exit.FAILED, "%s exited: %s".formatted(child.name(), child.lastWords()));
       }
     }
   }

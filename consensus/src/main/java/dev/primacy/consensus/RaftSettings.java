@@ -66,7 +66,7 @@ public final class RaftSettings {
     set(
         "raft.server.rpc.timeout.min",
         timeout.scale(700) + "ms",
-        "above the pauses of a saturated machine");
+        "above the stalls of a saturated machine");
     set(
         "raft.server.rpc.timeout.max",
         timeout.scale(1100) + "ms",
@@ -102,11 +102,11 @@ public final class RaftSettings {
         "raft.server.staging.timeout",
         timeout.stretch(10_000) + "ms",
         "a new member has just been started");
-    set("raft.server.sleep.deviation.threshold", "300ms", "what counts as a pause of the process");
+    set("raft.server.sleep.deviation.threshold", "300ms", "what counts as a stall of the process");
     set(
         "raft.server.close.threshold",
         "60s",
-        "paused so long, the server closes; the process ends then");
+        "stalled so long, the server closes; the process ends then");
   }
 
   private void prove() {

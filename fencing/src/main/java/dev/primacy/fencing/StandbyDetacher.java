@@ -96,7 +96,7 @@ public final class StandbyDetacher {
       endSlotSync(session);
       new WalEndAtFollow(instance.directory()).restore(new WalOriginals(instance)::keep);
     }
-    return EffectOutcome.doneIf(gone, "the WAL receiver process does not end");
+    return EffectOutcome.doneIf(gone, "the WAL receiver process does not exit");
   }
 
   /**

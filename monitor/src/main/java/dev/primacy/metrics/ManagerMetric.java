@@ -204,7 +204,7 @@ public enum ManagerMetric implements Metric {
       "primacy_cluster_expected_write_gap_seconds",
       GAUGE,
       LEADING_MANAGER,
-      "How long writes would pause if the primary's host were lost now; +Inf if that is unknown."
+      "How long writes would stop if the primary's host were lost now; +Inf if that is unknown."
           + " No series while no failover is possible, or the primary is not healthy.",
       "cluster"),
   CLUSTER_FAILOVER_DELAY(

@@ -193,7 +193,7 @@ public final class PgBouncer implements Pooler {
         hold();
         run(database.command("KILL"));
         LOGGER.info(
-            "the connections of {} were ended, because they may not lead to the primary",
+            "the connections of {} were terminated, because they may not lead to the primary",
             database.name());
       }
     }

@@ -70,7 +70,7 @@ public final class AgentPages {
 
   private static IOException cannotListen(Address address, String key, IOException cause) {
     return new IOException(
-        "cannot listen on %s: %s; end the program that uses this port, or choose another port (%s)"
+        "cannot listen on %s: %s; stop the program that uses this port, or choose another port (%s)"
             .formatted(address, cause.getMessage(), key),
         cause);
   }

@@ -208,7 +208,7 @@ public final class AgentPorts implements AutoCloseable {
                         "",
                         "the agent cannot listen on %s (%s), so load balancers do not learn this node's role from it"
                             .formatted(address, e.getMessage()),
-                        "end the program that has the port: ss -ltnp"))
+                        "stop the program that has the port: ss -ltnp"))
                 : List.of());
       }
       return false;

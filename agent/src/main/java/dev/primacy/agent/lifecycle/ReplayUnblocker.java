@@ -112,7 +112,8 @@ public final class ReplayUnblocker {
   public static void endReaders(SuperuserSession session) throws SQLException {
     int ended = session.query(READERS_IN_THE_WAY, row -> true).size();
     if (ended > 0) {
-      LOGGER.warn("sessions that blocked replay were ended, because commits may wait: {}", ended);
+      LOGGER.warn(
+          "sessions that blocked replay were terminated, because commits may wait: {}", ended);
     }
   }
 }

@@ -157,7 +157,7 @@ public final class ServerStarter {
             && instance.postmaster().isEmpty();
     return ended
         ? EffectOutcome.failed(
-            "PostgreSQL ended while it started: " + serverLog.reason() + seeLog())
+            "PostgreSQL exited while it started: " + serverLog.reason() + seeLog())
         : awaitReady(deadline);
   }
 

@@ -45,7 +45,7 @@ public final class ServerStopper {
     return dead
         ? EffectOutcome.DONE
         : EffectOutcome.failed(
-            "some processes do not end%s; a process in state D waits for a disk"
+            "some processes do not exit%s; a process in state D waits for a disk"
                 .formatted(instance.survivors()));
   }
 

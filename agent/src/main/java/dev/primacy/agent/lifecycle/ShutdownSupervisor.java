@@ -80,7 +80,7 @@ public final class ShutdownSupervisor {
         act();
       } catch (IOException | SQLException e) {
         hasFailed = true;
-        LOGGER.warn("cannot bring the shutdown of PostgreSQL to its end: {}", FailureText.of(e));
+        LOGGER.warn("cannot complete the shutdown of PostgreSQL: {}", FailureText.of(e));
       }
     }
     String description = String.join("; ", heldUpBy.values());
@@ -113,7 +113,7 @@ public final class ShutdownSupervisor {
       heldUpBy.putIfAbsent(last.stage(), last.names());
     }
     if (isLong && !isFast && last.stage() == Stage.SESSIONS) {
-      LOGGER.info("PostgreSQL is still stopping: ending the sessions for which it may wait");
+      LOGGER.info("PostgreSQL is still stopping: terminating the sessions for which it may wait");
       isFast = true;
       idle = Duration.ZERO;
       postmaster.signal(Libc.SIGINT);
@@ -137,7 +137,7 @@ public final class ShutdownSupervisor {
     signal(c -> c.is("walsender") && resumable.contains(c.process().pid()), Libc.SIGTERM);
     if (inStage.compareTo(ShutdownLimits.FOR_CONSUMERS) >= 0
         && signal(Child::sendsLogicalChanges, Libc.SIGTERM)) {
-      note("the agent ended the logical consumer's connection");
+      note("the agent terminated the logical consumer's connection");
     }
   }
 
@@ -149,7 +149,7 @@ public final class ShutdownSupervisor {
       signal(_ -> true, Libc.SIGCONT);
       note("frozen, so the agent sent SIGCONT");
     } else if (signal(c -> c.isSession() || c.is("walsender"), Libc.SIGTERM)) {
-      note("the agent ended the connection");
+      note("the agent terminated the connection");
     }
   }
 

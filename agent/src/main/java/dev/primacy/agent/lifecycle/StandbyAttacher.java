@@ -115,7 +115,7 @@ public final class StandbyAttacher {
     new StandbyNote(instance.directory()).put(effect.lineage().current());
     new WalEndAtFollow(instance.directory()).note(end);
     new SettingsWriter(instance).write(settings(conninfo(effect, upstream)));
-    return EffectOutcome.doneIf(SettingsWriter.reload(postmaster), "the server has ended");
+    return EffectOutcome.doneIf(SettingsWriter.reload(postmaster), "the server has exited");
   }
 
   private SortedMap<String, String> settings(ConnInfo conninfo) throws IOException {

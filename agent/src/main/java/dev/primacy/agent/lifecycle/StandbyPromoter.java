@@ -155,7 +155,7 @@ public final class StandbyPromoter {
   private EffectOutcome promote(Deadline deadline) throws SQLException, IOException {
     Optional<Postmaster> postmaster = instance.postmaster();
     if (postmaster.isEmpty()) {
-      return EffectOutcome.failed("PostgreSQL has ended; see " + instance.config().serverLog());
+      return EffectOutcome.failed("PostgreSQL has exited; see " + instance.config().serverLog());
     }
     instance.directory().requestPromotion();
     postmaster.get().signal(Libc.SIGUSR1);

@@ -144,7 +144,7 @@ final class LogicalSlotFindings {
             describeMissingCopy(
                 name,
                 "PostgreSQL makes one when the consumer has confirmed newer changes, so start the"
-                    + " consumer, and end long transactions on the primary"));
+                    + " consumer, and terminate long transactions on the primary"));
       }
     }
     return found;

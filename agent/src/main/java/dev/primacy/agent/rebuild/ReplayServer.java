@@ -110,7 +110,7 @@ final class ReplayServer implements AutoCloseable {
   String nextRequest(Deadline deadline) throws IOException, SQLException {
     deadline.await(INTERVAL, () -> asked.get().isPresent() || run.isDone());
     if (run.isDone()) {
-      throw new IOException("PostgreSQL ended while it replayed WAL: " + run.join().output());
+      throw new IOException("PostgreSQL exited while it replayed WAL: " + run.join().output());
     }
     return asked
         .getAndSet(Optional.empty())

@@ -217,7 +217,7 @@ public final class StandbyRebuilder {
     }
     return EffectOutcome.doneIf(
         instance.postmaster().isPresent(),
-        "the server ended while it replayed its own WAL; see " + instance.config().serverLog());
+        "the server exited while it replayed its own WAL; see " + instance.config().serverLog());
   }
 
   private boolean hasReplayEnded() throws IOException {

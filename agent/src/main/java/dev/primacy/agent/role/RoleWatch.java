@@ -221,7 +221,7 @@ public final class RoleWatch implements AutoCloseable {
                   .build());
     } catch (InterruptedException e) {
       LOGGER.info(
-          "on_role_change was killed, because the agent ends; the next agent runs it again");
+          "on_role_change was killed, because the agent exits; the next agent runs it again");
       Thread.currentThread().interrupt();
     }
   }

@@ -292,7 +292,7 @@ final class EffectRunner {
           .then(() -> promoteNow(step, deadline));
     } catch (SQLException e) {
       return EffectOutcome.failed(
-          "PostgreSQL ended: " + serverLog.failedRecovery().orElseThrow(() -> e));
+          "PostgreSQL exited: " + serverLog.failedRecovery().orElseThrow(() -> e));
     } finally {
       parts.unlogged.endPromotion();
     }

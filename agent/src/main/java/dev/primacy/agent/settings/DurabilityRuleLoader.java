@@ -269,7 +269,7 @@ public final class DurabilityRuleLoader {
               }
               return old.isEmpty();
             }),
-        "a walsender that may still use an old rule does not end");
+        "a walsender that may still use an old rule does not exit");
   }
 
   /** Asks a walsender to end. If its client reads nothing, only a second request ends it. */

@@ -193,7 +193,7 @@ record ScratchCopy(Path root) {
       }
       if (deadline.hasPassed()) {
         throw new IOException(
-            "process %d of the copy does not end".formatted(left.getFirst().pid()));
+            "process %d of the copy does not exit".formatted(left.getFirst().pid()));
       }
       left.forEach(ProcessHandle::destroyForcibly);
       LockSupport.parkNanos(INTERVAL.toNanos());

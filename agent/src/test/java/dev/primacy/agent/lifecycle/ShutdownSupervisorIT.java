@@ -79,7 +79,7 @@ class ShutdownSupervisorIT {
     TestCluster.await().until(() -> b.standby().end().equals(end));
     assertThat(Files.readString(changes).contains("the last change")).isTrue();
     assertThat(a.facts().stopHeldUpBy())
-        .contains("walsender", "the agent ended the connection")
+        .contains("walsender", "the agent terminated the connection")
         .doesNotContain("immediately");
   }
 

@@ -63,7 +63,7 @@ class FailoverSlotIT extends LogicalServers {
     a.sql("select pg_logical_emit_message(true, '', 'unread')");
 
     stopPrimary();
-    assertThat(a.facts().stopHeldUpBy()).doesNotContain("ended the");
+    assertThat(a.facts().stopHeldUpBy()).doesNotContain("terminated the");
     promote(b, rule(a));
     a.does(new LocalEffect.StartDetached());
     assertThat(a.sql(LIST)).isEqualTo("no_synchronous_standby");

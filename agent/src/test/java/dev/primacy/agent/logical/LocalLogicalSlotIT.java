@@ -18,7 +18,7 @@ class LocalLogicalSlotIT extends LogicalServers {
 
     stopPrimary();
     assertThat(a.facts().stopHeldUpBy())
-        .contains("the agent ended the logical consumer's connection");
+        .contains("the agent terminated the logical consumer's connection");
 
     a.does(new LocalEffect.StartDetached());
     awaitFinding(a, "no program reads the logical slot cdc on this standby");

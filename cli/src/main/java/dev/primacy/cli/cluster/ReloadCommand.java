@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
     name = "reload",
     description = {
       "Lets the agents read their host's file again, and reload PostgreSQL.",
-      "No connection ends. Exit code 1: a node was not reloaded, or has a mistake in its files."
+      "No connection is terminated. Exit code 1: a node was not reloaded, or has a mistake in its files."
     })
 public final class ReloadCommand extends FormattedCommand {
 

@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "switchover",
     description = {
-      "Makes a standby the new primary. Writes pause for a moment, and no commit is lost.",
+      "Makes a standby the new primary. Writes stop for a moment, and no commit is lost.",
       "If a step takes too long, the old primary stays primary."
     })
 public final class SwitchoverCommand extends FormattedCommand {
@@ -129,7 +129,7 @@ public final class SwitchoverCommand extends FormattedCommand {
     ConfirmationPrompt.ask(
         context,
         yes,
-        "Move the primary from %s to %s? Writes pause for %s, and open transactions are"
+        "Move the primary from %s to %s? Writes stop for %s, and open transactions are"
                 .formatted(
                     plan.getFrom(),
                     plan.getTo(),
@@ -230,7 +230,7 @@ public final class SwitchoverCommand extends FormattedCommand {
     return Stream.of(plan.getWriteGap())
         .filter(_ -> plan.hasWriteGap())
         .map(gap ->
-            "%s  writes would pause for %s%s"
+            "%s  writes would stop for %s%s"
                 .formatted(
                     WriteGapDiagnostics.isShort(gap) ? "ok" : "!!",
                     WriteGapDiagnostics.time(gap),

@@ -49,7 +49,7 @@ final class VerifyBackupCommand extends FormattedCommand {
       description = "The node whose host gets the copy. Default: a standby.")
   private String node = "";
 
-  @Option(names = "--cancel", description = "End the running verification, and remove its copy.")
+  @Option(names = "--cancel", description = "Cancel the running verification, and remove its copy.")
   private boolean cancel;
 
   @Option(

@@ -68,7 +68,7 @@ public final class AgentCommand implements Runnable {
     }
     ReloadSignal.onSignal(reloader::reload);
     // If one agent ends, the process ends, so that its service manager restarts all of them.
-    return "the agent ended: "
+    return "the agent exited: "
         + CompletableFuture.anyOf(
                 agents.stream().map(RunningAgent::ended).toArray(CompletableFuture[]::new))
             .join();

@@ -73,14 +73,14 @@ final class DaemonCommand {
     } catch (IOException e) {
       throw end(Exit.FAILED, sentence(e));
     } catch (CompletionException e) {
-      logger.error("the process ends because of a bug, a failed disk or a limit", e.getCause());
+      logger.error("the process exits because of a bug, a failed disk or a limit", e.getCause());
       throw end(
           Exit.FAILED,
-          "the process ended because of a bug, a failed disk or a limit: " + FailureText.of(e));
+          "the process exited because of a bug, a failed disk or a limit: " + FailureText.of(e));
     } catch (CommandFailure e) {
       throw e;
     } catch (RuntimeException e) {
-      logger.error("the process ends because of a bug", e);
+      logger.error("the process exits because of a bug", e);
       throw e;
     }
   }

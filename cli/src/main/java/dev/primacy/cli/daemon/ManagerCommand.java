@@ -58,7 +58,7 @@ public final class ManagerCommand implements Runnable {
           settings.self().api());
       Manager.End end = manager.ended().join();
       if (!end.startsAgain()) {
-        return "the manager ended: " + end.reason();
+        return "the manager exited: " + end.reason();
       }
       logger.warn("manager {} no longer takes part in the group: {}", settings.id(), end.reason());
       close(running);

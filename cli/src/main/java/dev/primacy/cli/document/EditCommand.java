@@ -82,7 +82,7 @@ final class EditCommand extends ChangeCommand {
         new ProgramRunner(List.of("sh", "-c", editor + " \"$1\"", "sh", file.toString()))
             .runOnTerminal();
     if (code != 0) {
-      throw DocumentReader.mistake("the editor '%s' ended with code %d".formatted(editor, code));
+      throw DocumentReader.mistake("the editor '%s' exited with code %d".formatted(editor, code));
     }
   }
 }

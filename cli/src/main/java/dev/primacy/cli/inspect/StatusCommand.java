@@ -46,7 +46,7 @@ public final class StatusCommand extends FormattedCommand {
       paramLabel = "TIME",
       converter = Seconds.class,
       defaultValue = "2s",
-      description = "The pause of --watch. Default: ${DEFAULT-VALUE}.")
+      description = "The time between two updates of --watch. Default: ${DEFAULT-VALUE}.")
   private int interval;
 
   StatusCommand(CommandContext context) {

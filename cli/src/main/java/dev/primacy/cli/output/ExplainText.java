@@ -217,7 +217,7 @@ public final class ExplainText {
               "enough synchronous standbys are detached, "
                   + fence.getCountsList().stream().map(ExplainText::count).collect(joining("; "));
           case FENCING_EVIDENCE_KIND_AGENT_CONFIRMED ->
-              "its agent confirmed that the server has ended";
+              "its agent confirmed that the server has exited";
           case FENCING_EVIDENCE_KIND_SELF_CHOSEN -> "it is the chosen node itself";
           case FENCING_EVIDENCE_KIND_OPERATOR_OVERRIDE ->
               fence.getRequestedBy() + " confirmed that it is down";

@@ -43,7 +43,7 @@ public final class OperationProblemText {
           String.join(" ", problem.getNodesList()) + " was promoted by hand during a pause";
       case OPERATION_PROBLEM_KIND_RULE_CHANGING -> "the durability rule was being changed";
       case OPERATION_PROBLEM_KIND_POOLER_NOT_PAUSED ->
-          "a pooler was not ready; run primacy check, and if it finds no problem with a pooler, end the long transactions on %s"
+          "a pooler was not ready; run primacy check, and if it finds no problem with a pooler, terminate the long transactions on %s"
               .formatted(primary);
       case OPERATION_PROBLEM_KIND_CHECKPOINT_TOO_SLOW ->
           "the checkpoint on %s took too long".formatted(primary);

@@ -74,7 +74,7 @@ public record PlaygroundView(
 
   private String writer(TerminalCapabilities style) {
     return failovers.isEmpty()
-        ? "%d rows acknowledged, no pause yet".formatted(acknowledged)
+        ? "%d rows acknowledged, no write gap yet".formatted(acknowledged)
         : "%d rows acknowledged; last %s"
             .formatted(acknowledged, sentence(failovers.getLast(), style));
   }
@@ -97,7 +97,7 @@ public record PlaygroundView(
   public static String sentence(Failover failover, TerminalCapabilities style) {
     int lost = failover.comparison().lost().size();
     String text =
-        "pause %s, %d rows checked, %d lost"
+        "write gap %s, %d rows checked, %d lost"
             .formatted(
                 seconds(failover.gap().length().toMillis()),
                 failover.comparison().acknowledged(),

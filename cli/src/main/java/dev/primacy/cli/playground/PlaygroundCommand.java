@@ -140,7 +140,7 @@ public final class PlaygroundCommand implements Runnable {
       if (context.isTerminal()) {
         currentView(cluster, writer).ifPresent(currentView -> draw(playground, currentView));
       } else {
-        restarted.forEach(name -> print(name + " ended and was restarted"));
+        restarted.forEach(name -> print(name + " exited and was restarted"));
         epochs.fresh(cluster).forEach(this::print);
         delays = announceDelays(cluster, delays);
         fresh.forEach(failover -> print("writer: " + PlaygroundView.sentence(failover, style)));

@@ -83,7 +83,7 @@ public final class EnumText {
   /** Returns what an observer saw of a node. */
   public static String of(Seen seen) {
     return switch (seen) {
-      case SEEN_EXIT_REPORTED -> "the server has ended";
+      case SEEN_EXIT_REPORTED -> "the server has exited";
       case SEEN_CLEAN_STOP_REPORTED -> "the server was shut down cleanly";
       case SEEN_RUNNING_REPORTED -> "the server runs";
       case SEEN_UNRESPONSIVE_REPORTED -> "the server does not answer its agent";

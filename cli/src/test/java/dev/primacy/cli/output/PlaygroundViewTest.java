@@ -38,7 +38,7 @@ final class PlaygroundViewTest {
         .contains(
             "orders  epoch 2  steady  primary n2",
             "managers  m1 follows  m2 leads  m3 is unreachable",
-            "writer    1400 rows acknowledged; last pause 0.41 s, 1368 rows checked, 0 lost",
+            "writer    1400 rows acknowledged; last write gap 0.41 s, 1368 rows checked, 0 lost",
             "         40      2  2026-11-22 20:40:00 +00:00  310 ms  n1 crashed  confirmed -> n2",
             "try       kill -9 4711    # the primary's postmaster",
             "          ./primacy explain",
@@ -49,7 +49,7 @@ final class PlaygroundViewTest {
   void aLossIsReportedAsLoudlyAsNoLoss() {
     Failover bad = new Failover(GOOD.gap(), new Comparison(1368, List.of(7, 8)));
     assertThat(PlaygroundView.sentence(bad, TerminalCapabilities.PLAIN))
-        .isEqualTo("pause 0.41 s, 1368 rows checked, 2 lost");
+        .isEqualTo("write gap 0.41 s, 1368 rows checked, 2 lost");
     assertThat(PlaygroundView.sentence(bad, new TerminalCapabilities(true, false)))
         .startsWith("\033[1;31m");
   }
@@ -59,7 +59,7 @@ final class PlaygroundViewTest {
     assertThat(
             view(List.of(), OptionalLong.empty()).lines(TerminalCapabilities.PLAIN, ZoneOffset.UTC))
         .contains(
-            "writer    1400 rows acknowledged, no pause yet",
+            "writer    1400 rows acknowledged, no write gap yet",
             "try       (the primary is not running now)");
   }
 }

@@ -224,7 +224,7 @@ final class StatusTextTest {
                 + " systemctl start primacy-agent",
             "problem  orders: n3: pg_basebackup failed: no space left; for details, type on that host: journalctl -u primacy-agent",
             "ok       orders: n2 is primary, and commits work",
-            "ok       orders: a failover would work now, to n1; writes would pause for about 2 s");
+            "ok       orders: a failover would work now, to n1; writes would stop for about 2 s");
   }
 
   @Test

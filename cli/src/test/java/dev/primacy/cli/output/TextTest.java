@@ -84,7 +84,7 @@ final class TextTest {
                 """
                 orders, epoch 2: n2 became primary
                   why         n1: crashed
-                    agent n1: the server has ended, 3 ms before the decision
+                    agent n1: the server has exited, 3 ms before the decision
                   chosen      n2, promoted, with WAL up to timeline 1, 0/5000060
                   fenced      no earlier primary can acknowledge a commit that the chosen node lacks
                     epoch 1, n1: enough synchronous standbys are detached, rule 7: 2 needed, 2 found (n2 n3)
@@ -168,6 +168,16 @@ final class TextTest {
             "orders: no change of primary is recorded",
             "  now         no failover: no manager reaches the primary, but a standby does; check the"
                 + " managers' network");
+  }
+
+  @Test
+  void historyCallsNoCleanStopACrash() {
+    var failover = Answers.failover().toBuilder();
+    failover.getCauseBuilder().addEvidenceBuilder().setSeen(Seen.SEEN_CLEAN_STOP_REPORTED);
+    HistoryResponse history = HistoryResponse.newBuilder().addOperations(failover).build();
+
+    assertThat(HistoryText.of(history, TerminalCapabilities.PLAIN, ZoneOffset.UTC).getLast())
+        .contains("n1 shut down");
   }
 
   @Test

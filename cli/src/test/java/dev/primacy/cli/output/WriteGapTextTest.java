@@ -40,7 +40,7 @@ final class WriteGapTextTest {
     cluster.getWriteGapBuilder().setCandidate("n3").setConfiguredMillis(20_000).setMillis(21_000);
 
     assertThat(Answers.printStatus(cluster.build()))
-        .anyMatch(line -> line.contains("writes would pause for about 21 s"));
+        .anyMatch(line -> line.contains("writes would stop for about 21 s"));
     cluster.getWriteGapBuilder().setMillis(36_000);
     assertThat(check()).contains("problem  orders: a failover to n3 would stop writes");
   }

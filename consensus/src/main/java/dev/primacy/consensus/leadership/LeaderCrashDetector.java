@@ -118,7 +118,7 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
         && knownLeader.current().filter(leaderTerm::equals).isPresent()
         && knownLeader.claim(leaderTerm)) {
       LOGGER.info(
-          "the leader {} has ended, so this manager starts an election", leaderTerm.leader().id());
+          "the leader {} has exited, so this manager starts an election", leaderTerm.leader().id());
     }
   }
 

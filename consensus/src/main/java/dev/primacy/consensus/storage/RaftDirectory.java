@@ -261,7 +261,7 @@ public final class RaftDirectory implements AutoCloseable {
   private static OpenResult inUse(Path root) {
     return new OpenResult.Refused(
         "another process uses " + root,
-        "end it, or give this manager its own directory (manager.data_dir)");
+        "terminate it, or give this manager its own directory (manager.data_dir)");
   }
 
   private interface Attempt {

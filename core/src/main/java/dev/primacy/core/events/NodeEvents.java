@@ -113,7 +113,7 @@ public final class NodeEvents {
               : warning(
                   "PostgreSQL on "
                       + now.node()
-                      + " has ended unexpectedly; its own log may say why"));
+                      + " has exited unexpectedly; its own log may say why"));
     }
     if (before.memory().enrolled() && !now.memory().enrolled()) {
       log.accept(
@@ -182,7 +182,7 @@ public final class NodeEvents {
           Optional.of(
               warning(node + " stops PostgreSQL at once, because it may no longer be primary"));
       case LocalEffect.Stop _ when report.server() instanceof ObservedServer.Down ->
-          Optional.of(info(node + " ends the remaining processes of PostgreSQL"));
+          Optional.of(info(node + " terminates the remaining processes of PostgreSQL"));
       case LocalEffect.Stop _ -> Optional.of(info(node + " stops PostgreSQL"));
       case LocalEffect.StopCleanly _ when report.memory().goal() instanceof Goal.StopPrimary ->
           Optional.of(info(node + " shuts PostgreSQL down, as planned"));

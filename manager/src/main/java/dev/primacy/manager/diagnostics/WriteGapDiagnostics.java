@@ -23,7 +23,7 @@ public final class WriteGapDiagnostics {
 
   private WriteGapDiagnostics() {}
 
-  /** Returns the words that follow "writes pause for". */
+  /** Returns the words that follow "writes stop for". */
   public static String time(WriteGap gap) {
     String time =
         gap.getMillis() < 60_000
@@ -80,7 +80,7 @@ public final class WriteGapDiagnostics {
     WriteGap gap = cluster.getWriteGap();
     String others = TakeoverDiagnostics.alsoReady(cluster);
     boolean alone = gap.getRequired() == 0 && cluster.getDurability().getRequired() > 0;
-    return "a failover would work now, to %s%s; writes would pause for %s%s"
+    return "a failover would work now, to %s%s; writes would stop for %s%s"
             .formatted(
                 gap.getCandidate(),
                 others.isEmpty() ? "" : " or else " + others,

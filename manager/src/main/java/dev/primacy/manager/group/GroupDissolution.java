@@ -135,7 +135,7 @@ final class GroupDissolution {
   static StatusRuntimeException stillHasLeader(ManagerId leader) {
     return Refusal.of(
             Reason.NOT_READY,
-            "%s is the leader, so the group works and is not ended. To add a lost manager: primacy"
+            "%s is the leader, so the group works and is not dissolved. To add a lost manager: primacy"
                     .formatted(leader)
                 + " managers replace NAME")
         .toException();

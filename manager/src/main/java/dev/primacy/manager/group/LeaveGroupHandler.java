@@ -46,7 +46,7 @@ public record LeaveGroupHandler(
           .toException();
     }
     // Leaving closes the port, so it waits until the current call has ended with its answer.
-    String reason = "an operator ended its group, which had lost its majority for good";
+    String reason = "an operator dissolved its group, which had lost its majority for good";
     Context.current().addListener(_ -> left.accept(reason), Runnable::run);
   }
 

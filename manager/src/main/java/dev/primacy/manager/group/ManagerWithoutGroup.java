@@ -330,7 +330,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
       }
       if (!RaftDirectory.setAside(settings.dataDir())) {
         throw new IOException(
-            "another process uses the directory; end that process and repeat the command");
+            "another process uses the directory; terminate that process and repeat the command");
       }
       unusable = Optional.empty();
     } catch (IOException e) {

@@ -49,7 +49,7 @@ record VerificationHandler(ReplicatedClusters clusters, AgentStreams agents) {
         && !running.get().getNode().equals(request.getNode())) {
       throw Refusal.of(
               Refusal.Reason.NOT_READY,
-              "%s is verifying a backup already; wait for it, or end it: primacy backup verify %s --cancel"
+              "%s is verifying a backup already; wait for it, or cancel it: primacy backup verify %s --cancel"
                   .formatted(running.get().getNode(), state.id()))
           .toException();
     }
