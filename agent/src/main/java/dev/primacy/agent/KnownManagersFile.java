@@ -4,6 +4,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
+import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,7 +29,7 @@ final class KnownManagersFile {
   private final Path file;
 
   KnownManagersFile(Path directory) {
-    file = directory.resolve("managers");
+    file = AgentFile.MANAGERS.in(directory);
   }
 
   KnownManagers load() {

@@ -1,6 +1,7 @@
 package dev.primacy.agent;
 
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -49,6 +50,6 @@ record VirtualIpNotes(Path stateDir) {
   }
 
   private Path directory() {
-    return stateDir.resolve("virtual-ip");
+    return AgentFile.VIRTUAL_IP.in(stateDir);
   }
 }

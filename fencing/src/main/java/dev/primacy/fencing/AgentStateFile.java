@@ -5,6 +5,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.os.DirectoryLock;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -35,8 +36,6 @@ import java.util.stream.IntStream;
  */
 public final class AgentStateFile implements AutoCloseable {
 
-  private static final String NAME = "promise";
-
   /** The copies grow in steps of this size, which leaves room for a longer history. */
   private static final int STEP_BYTES = 32 * 1024;
 
@@ -54,7 +53,10 @@ public final class AgentStateFile implements AutoCloseable {
     this.cluster = cluster;
     this.node = node;
     this.lock = lock;
-    this.copies = List.of(directory.resolve(NAME + ".1"), directory.resolve(NAME + ".2"));
+    this.copies =
+        List.of(
+            directory.resolve(AgentFile.PROMISE.fileName("1")),
+            directory.resolve(AgentFile.PROMISE.fileName("2")));
   }
 
   /** Locks the directory. Creates it with mode 0700 if it is missing. */
@@ -63,7 +65,8 @@ public final class AgentStateFile implements AutoCloseable {
     Files.createDirectories(
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-    Optional<DirectoryLock> lock = DirectoryLock.tryTake(directory.resolve(NAME + ".lock"));
+    Optional<DirectoryLock> lock =
+        DirectoryLock.tryTake(directory.resolve(AgentFile.PROMISE.fileName("lock")));
     if (lock.isEmpty()) {
       throw new IOException(
           directory
@@ -111,8 +114,8 @@ public final class AgentStateFile implements AutoCloseable {
   /** Reads the saved state from another process than the agent, and changes nothing. */
   public static AgentMemory peek(Path directory, ClusterId cluster, NodeId node)
       throws IOException {
-    String first = read(directory.resolve(NAME + ".1"));
-    String second = read(directory.resolve(NAME + ".2"));
+    String first = read(directory.resolve(AgentFile.PROMISE.fileName("1")));
+    String second = read(directory.resolve(AgentFile.PROMISE.fileName("2")));
     String newest = AgentStateText.number(first) >= AgentStateText.number(second) ? first : second;
     return AgentStateText.number(newest) == 0
         ? AgentMemory.UNENROLLED

@@ -3,6 +3,7 @@ package dev.primacy.fencing;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -33,7 +34,7 @@ public final class LeaseFile {
   }
 
   LeaseFile(Path directory, Path bootId) {
-    this.file = directory.resolve("lease");
+    this.file = AgentFile.LEASE.in(directory);
     this.bootId = bootId;
   }
 

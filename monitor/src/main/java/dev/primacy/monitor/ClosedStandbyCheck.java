@@ -136,7 +136,7 @@ final class ClosedStandbyCheck {
     toExamine = 0;
     if (wanted != 0) {
       examination.start(
-          BEFORE_NEXT, () -> instance.gate().runUnchecked(ChangeKind.NOTES, () -> examine(wanted)));
+          BEFORE_NEXT, () -> instance.gate().run(ChangeKind.NOTES, () -> examine(wanted)));
     }
   }
 

@@ -72,7 +72,7 @@ final class LocalCommitProbe implements AutoCloseable {
       incarnation = forIncarnation;
     }
 
-    commits.start(PAUSE, () -> gate.runUnchecked(ChangeKind.TEST_COMMITS, this::commit));
+    commits.start(PAUSE, () -> gate.run(ChangeKind.TEST_COMMITS, this::commit));
   }
 
   private void commit() {

@@ -1,6 +1,7 @@
 package dev.primacy.agent.adoption;
 
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -31,7 +32,7 @@ final class FoundSettings {
     }
 
     boolean isPrimacys() {
-      return file.endsWith("/primacy.conf");
+      return file.endsWith("/" + AgentFile.SETTINGS.path());
     }
 
     boolean isAlterSystem() {

@@ -1,6 +1,5 @@
 package dev.primacy.agent.adoption;
 
-import dev.primacy.agent.backlog.BacklogKeeper;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.config.ClientRulesFile;
@@ -8,10 +7,9 @@ import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.config.SlotLimit;
 import dev.primacy.postgres.datadir.AdoptionNote;
-import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.AgentFile;
+import dev.primacy.postgres.datadir.AgentFile.Fates;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.datadir.StandbyNote;
-import dev.primacy.postgres.datadir.WalEndAtFollow;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.EnumSet;
@@ -108,12 +106,8 @@ final class OperatorFiles {
     plan.change(
         "add Primacy's notes (primacy.*) to the data directory, and remove any from an earlier cluster",
         () -> {
-          DataDirectory directory = config.directory();
-          note.write(directory.path());
-          directory.endBootstrap();
-          new StandbyNote(directory).delete();
-          new WalEndAtFollow(directory).forget();
-          BacklogKeeper.forgetNotes(directory);
+          note.write(config.dataDir());
+          AgentFile.deleteStale(Fates::atAdoption, config);
         });
   }
 

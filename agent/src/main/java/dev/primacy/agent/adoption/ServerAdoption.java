@@ -10,6 +10,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
@@ -113,7 +114,7 @@ public record ServerAdoption(
   }
 
   private Path observedNote() {
-    return instance.config().stateDir().resolve("observed");
+    return AgentFile.OBSERVED.in(instance.config());
   }
 
   private void addConfiguration(AdoptionPlan plan) {

@@ -1,6 +1,7 @@
 package dev.primacy.agent.adoption;
 
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -79,8 +80,8 @@ record UnloadedEdits(FoundServer server, AdoptionPlan plan) {
     String file = line.map(FoundSettings.Line::file).orElse(setting.file());
     if (all.commandLine.containsKey(name)
         || setting.isHidden()
-        || file.endsWith("/primacy.conf")
-        || setting.file().endsWith("/primacy.conf")
+        || file.endsWith("/" + AgentFile.SETTINGS.path())
+        || setting.file().endsWith("/" + AgentFile.SETTINGS.path())
         || next.equals(own.get(name))
         || (server.isPrimary() && ReplicationSettings.isOfRecovery(name))) {
       return;

@@ -4,6 +4,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.gate.ChangeGate;
 import dev.primacy.postgres.gate.ChangeKind;
@@ -45,7 +46,7 @@ public final class CloneSlots {
 
   public CloneSlots(LocalServerSettings config) {
     this.config = config;
-    this.slotsFile = config.stateDir().resolve("clone.slots");
+    this.slotsFile = AgentFile.CLONE_SLOTS.in(config);
   }
 
   /**
@@ -103,8 +104,7 @@ public final class CloneSlots {
    */
   public void releaseIfDue(Lsn end, ChangeGate gate) {
     if (Files.exists(slotsFile)) {
-      releases.start(
-          PAUSE, () -> gate.runUnchecked(ChangeKind.WAL_RETENTION, () -> releaseSoon(end)));
+      releases.start(PAUSE, () -> gate.run(ChangeKind.WAL_RETENTION, () -> releaseSoon(end)));
     }
   }
 

@@ -10,7 +10,6 @@ import dev.primacy.postgres.config.InheritedFiles;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.StandbyNote;
-import dev.primacy.postgres.datadir.WalEndAtFollow;
 import dev.primacy.postgres.disk.DataFiles;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -35,8 +34,6 @@ public record CopiedDataDirectory(DataDirectory directory) {
         InheritedFiles.settingsByHand(directory, edited)
             .with(OwnedSettings.detached(config, directory.majorVersion()))
             .text());
-    directory.endBootstrap();
-    new WalEndAtFollow(directory).forget();
     new StandbyNote(directory).put();
     new HostOwnedFiles(config).put(directory.path(), edited);
     new CopySource(config, source).fetchHistory(directory.history());

@@ -5,6 +5,7 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
@@ -64,7 +65,7 @@ public final class WalFetch {
   }
 
   public static Path draftIn(DataDirectory copy) {
-    return copy.wal().resolve("primacy.fetch");
+    return copy.wal().resolve(AgentFile.CLONE_WAL.fileName());
   }
 
   private List<String> command(Path draft, Lsn until) {

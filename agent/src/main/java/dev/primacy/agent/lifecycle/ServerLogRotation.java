@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import dev.primacy.agent.copy.CopySpace;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.gate.ChangeGate;
 import dev.primacy.postgres.gate.ChangeKind;
 import java.io.IOException;
@@ -58,7 +59,7 @@ public final class ServerLogRotation {
   /** Begins to move the content to a second file if there is too much. */
   public void rotateIfNeeded(ChangeGate gate) {
     if (logFile.toFile().length() > largest) {
-      rotations.start(PAUSE, () -> gate.runUnchecked(ChangeKind.STATE_DIRECTORY, this::rotate));
+      rotations.start(PAUSE, () -> gate.run(ChangeKind.STATE_DIRECTORY, this::rotate));
     }
   }
 
@@ -72,7 +73,7 @@ public final class ServerLogRotation {
 
   /** Moves the end of the content to the second file, and deletes everything else. */
   void move() throws IOException {
-    Path old = logFile.resolveSibling(logFile.getFileName() + ".old");
+    Path old = logFile.resolveSibling(AgentFile.OLD_SERVER_LOG.fileName());
     Files.deleteIfExists(old);
     try (FileChannel from = FileChannel.open(logFile, READ, WRITE)) {
       long kept = Math.min(from.size(), largest);

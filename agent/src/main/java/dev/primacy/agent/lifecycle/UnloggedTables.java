@@ -112,10 +112,7 @@ public final class UnloggedTables {
       }
       task.start(
           AFTER_FAILURE,
-          () ->
-              instance
-                  .gate()
-                  .runUnchecked(ChangeKind.UNLOGGED_TABLES, () -> tidy(kept, isPrimary)));
+          () -> instance.gate().run(ChangeKind.UNLOGGED_TABLES, () -> tidy(kept, isPrimary)));
     }
   }
 

@@ -5,6 +5,7 @@ import dev.primacy.agent.copy.CopySpace;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.wal.HistoryFiles;
@@ -81,7 +82,8 @@ final class ArchivedSegments {
     WalArchive.Answer answer = archive.fetch(name, target, deadline);
     if (answer instanceof WalArchive.Answer.Found
         && !checkedTimelines.contains(timeline)
-        && compareHistory(timeline, target.resolveSibling("primacy.fetched-history"), deadline)
+        && compareHistory(
+                timeline, target.resolveSibling(AgentFile.REWIND_HISTORY.fileName()), deadline)
             instanceof WalArchive.Answer.NoAnswer none) {
       Files.delete(target);
       answer = none;

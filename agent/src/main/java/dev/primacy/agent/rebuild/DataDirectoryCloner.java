@@ -16,6 +16,8 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.WalOriginals;
 import dev.primacy.postgres.config.HostFileBackup;
 import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.AgentFile;
+import dev.primacy.postgres.datadir.AgentFile.Fates;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.InstalledVersion;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -26,7 +28,6 @@ import dev.primacy.postgres.disk.DataMountCheck;
 import dev.primacy.postgres.disk.DataMover;
 import dev.primacy.postgres.disk.DiskSpace;
 import dev.primacy.postgres.disk.SeparateWalDisk;
-import dev.primacy.postgres.disk.UnloggedHints;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.SessionOptions;
 import dev.primacy.postgres.wal.HistoryFiles.Fork;
@@ -78,7 +79,7 @@ final class DataDirectoryCloner {
     this.source = source;
     this.token = token;
     this.progress = progress;
-    this.tablespaceNote = instance.config().stateDir().resolve("clone.tablespaces");
+    this.tablespaceNote = AgentFile.CLONE_TABLESPACES.in(instance.config());
   }
 
   /**
@@ -309,6 +310,7 @@ final class DataDirectoryCloner {
       throws SQLException, IOException {
     return patiently(
         () -> {
+          AgentFile.deleteStale(Fates::atClone, AgentFile.Place.DATA, copy.path());
           new CopiedDataDirectory(copy).adopt(instance.config(), source, token);
           return EffectOutcome.DONE;
         },
@@ -422,12 +424,10 @@ final class DataDirectoryCloner {
       return failed;
     }
     ReplacementPaths paths = instance.replacementPaths();
-    DurableFiles.delete(
-        instance.config().deleteOldDataSignal()); // it was not meant for the new data
     if (instance.directory().contents() instanceof DataDirectory.Contents.Data) {
       mover().moveOut(paths.old(), DataMover.Purpose.DELETE);
     }
-    new UnloggedHints(instance.config()).forget();
+    AgentFile.deleteStale(Fates::atClone, AgentFile.Place.STATE, instance.config().stateDir());
     mover().moveIn(paths.copy());
     new HostFileBackup(instance.config()).delete();
     return EffectOutcome.DONE;

@@ -17,6 +17,8 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.EditedFiles;
 import dev.primacy.postgres.config.HostFileBackup;
 import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.AgentFile;
+import dev.primacy.postgres.datadir.AgentFile.Fates;
 import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -250,7 +252,7 @@ final class DataDirectoryRewinder {
     ArchivedSegments archive = new ArchivedSegments(instance, target(), bytes);
     Duration patience = archive.patience(deadline);
     Path wal = target().wal();
-    Path fetched = wal.resolve("primacy.fetched");
+    Path fetched = wal.resolve(AgentFile.REWIND_WAL.fileName());
     CopySpace.require(wal, bytes);
     for (long i = 0; i < count; i++) {
       String name =
@@ -276,7 +278,7 @@ final class DataDirectoryRewinder {
 
   /** Runs on a copy of the control file and a link to the WAL, so the data stay as they are. */
   private EffectOutcome dryRun(Consumer<String> onLine, Deadline deadline) throws IOException {
-    DataDirectory trial = new DataDirectory(config.stateDir().resolve("rewind-trial"));
+    DataDirectory trial = new DataDirectory(AgentFile.REWIND_TRIAL.in(config));
     DurableFiles.deleteTree(trial.path());
     try {
       Files.createDirectories(DurableFiles.parentOf(trial.controlFile()));
@@ -433,7 +435,8 @@ final class DataDirectoryRewinder {
     if (hasGap && !hasArchive()) {
       return lacksWal();
     }
-    DurableFiles.delete(config.deleteOldDataSignal()); // it was not meant for the rewound data
+    AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.STATE, config.stateDir());
+    AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.DATA, draft().path());
     new CopiedDataDirectory(draft()).adopt(config, source, token);
     if (!hasGap) {
       return EffectOutcome.DONE;

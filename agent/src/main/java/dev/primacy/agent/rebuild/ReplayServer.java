@@ -6,6 +6,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.config.ConfigurationFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.StaleLockFiles;
@@ -64,7 +65,7 @@ final class ReplayServer implements AutoCloseable {
 
   /** Returns the directory from which the server takes the segment that it has asked for. */
   static Path inbox(DataDirectory data) {
-    return data.wal().resolve("primacy.replay");
+    return data.wal().resolve(AgentFile.REPLAY_INBOX.fileName());
   }
 
   private List<String> command(int timeline) throws IOException {

@@ -4,6 +4,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
@@ -109,12 +110,12 @@ record ReleasedSecrets(LocalServerSettings config) {
    */
   static Path directory(ReplacementPaths paths, Path home) throws IOException {
     Path data = paths.dataDir().toRealPath();
-    String name = data.getFileName() + ".secrets";
+    String name = AgentFile.RELEASED_SECRETS.fileName(String.valueOf(data.getFileName()));
     if (Files.isWritable(DurableFiles.parentOf(data))) {
       return data.resolveSibling(name);
     }
     return Files.isWritable(home) && !home.toRealPath().startsWith(data)
-        ? home.resolve(asName(data) + ".secrets")
+        ? home.resolve(AgentFile.RELEASED_SECRETS.fileName(asName(data)))
         : paths.work().resolve(name);
   }
 

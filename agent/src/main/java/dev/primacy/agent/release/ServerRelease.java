@@ -13,8 +13,9 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.WalOriginals;
+import dev.primacy.postgres.datadir.AgentFile;
+import dev.primacy.postgres.datadir.AgentFile.Fates;
 import dev.primacy.postgres.datadir.DataDirectory;
-import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.datadir.WalEndAtFollow;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Postmaster;
@@ -61,7 +62,7 @@ public final class ServerRelease {
                 .then(() -> release(step, deadline)))
         .then(() -> {
           new FormerUnits(instance.config()).giveBack();
-          directory.forgetOwner();
+          AgentFile.deleteStale(Fates::atRelease, instance.config());
           LOGGER.info("PostgreSQL on this node needs Primacy no more; the agent only observes it");
           return EffectOutcome.DONE;
         });
@@ -181,11 +182,8 @@ public final class ServerRelease {
     for (HistoryFiles.Fork ancestor : history.forks(history.newestNumber())) {
       boolean _ = history.restoreOriginal(ancestor.timeline());
     }
-    WalEndAtFollow held = new WalEndAtFollow(directory);
     if (!runs) {
-      held.restore(new WalOriginals(instance)::keep);
+      new WalEndAtFollow(directory).restore(new WalOriginals(instance)::keep);
     }
-    held.forget();
-    new StandbyNote(directory).delete();
   }
 }

@@ -10,6 +10,7 @@ import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.process.EffectOutcome;
@@ -168,7 +169,7 @@ public final class DurabilityRuleLoader {
 
   // It needs no sync, because it says nothing about a later start of the server.
   private Path proofFile() {
-    return instance.config().stateDir().resolve("proven-rule");
+    return AgentFile.PROVEN_RULE.in(instance.config());
   }
 
   /** Waits until only walsenders with these names can release commits. */

@@ -12,6 +12,7 @@ import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.OrderMapper;
 import java.io.IOException;
@@ -58,7 +59,7 @@ public final class ReceivedConfiguration implements AutoCloseable {
 
   public ReceivedConfiguration(LocalInstance instance) {
     this.instance = instance;
-    this.file = instance.config().stateDir().resolve("cluster-configuration");
+    this.file = AgentFile.CLUSTER_CONFIGURATION.in(instance.config());
     this.newest = instance.config().cluster();
     this.usable = newest;
   }

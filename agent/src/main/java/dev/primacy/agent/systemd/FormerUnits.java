@@ -8,6 +8,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.config.DebianCluster;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.Postmaster;
 import java.io.IOException;
@@ -31,7 +32,7 @@ public record FormerUnits(LocalServerSettings config) {
   private static final Duration INTERVAL = Duration.ofMillis(50);
 
   public Path file() {
-    return config.stateDir().resolve("former-units");
+    return AgentFile.FORMER_UNITS.in(config);
   }
 
   public List<String> names() throws IOException {

@@ -10,6 +10,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -122,7 +123,8 @@ final class ArchivedHistories {
     return instance
         .config()
         .stateDir()
-        .resolve("fetched-history." + Thread.currentThread().threadId());
+        .resolve(
+            AgentFile.FETCHED_HISTORY.fileName(Long.toString(Thread.currentThread().threadId())));
   }
 
   private static ServerFinding foreign(int followed, int own) {

@@ -126,7 +126,7 @@ public final class TlsWatch implements AutoCloseable {
     }
     rounds.start(
         findings.isEmpty() ? PAUSE : SHORT_PAUSE,
-        () -> instance.gate().runUnchecked(ChangeKind.STATE_DIRECTORY, () -> check(unreached)));
+        () -> instance.gate().run(ChangeKind.STATE_DIRECTORY, () -> check(unreached)));
   }
 
   private void check(Optional<Address> unreached) {

@@ -15,6 +15,7 @@ import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.WallClock;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.wire.VerificationResults;
 import java.io.IOException;
@@ -63,7 +64,7 @@ public final class BackupVerifier implements AutoCloseable {
   /** Loads the saved results, and begins to remove what an earlier agent has left. */
   public BackupVerifier(Host host) {
     this.host = host;
-    this.file = host.config().get().stateDir().resolve("verifications");
+    this.file = AgentFile.VERIFICATIONS.in(host.config().get());
     load();
     if (known.hasOwn()) {
       Verification last = known.getOwn();

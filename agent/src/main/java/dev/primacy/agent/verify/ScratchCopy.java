@@ -3,6 +3,7 @@ package dev.primacy.agent.verify;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
@@ -26,7 +27,7 @@ import java.util.stream.Stream;
 /** The directory of a restored backup. Nothing in it may lead to a live file. */
 record ScratchCopy(Path root) {
 
-  static final String PREFIX = "primacy-verify-";
+  static final String PREFIX = AgentFile.BACKUP_TRIAL.fileName("");
 
   private static final Set<PosixFilePermission> PRIVATE =
       PosixFilePermissions.fromString("rwx------");

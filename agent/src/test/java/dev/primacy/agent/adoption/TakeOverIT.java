@@ -26,6 +26,7 @@ import dev.primacy.core.wal.MaxWalEndToFollow;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.PostgresTls;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.session.Queries;
@@ -243,6 +244,7 @@ class TakeOverIT {
       AdoptedServers.restart(a);
       new StandbyNote(a.config.directory()).put();
       Path backlog = Files.writeString(a.config.dataDir().resolve("primacy.backlog"), "old");
+      Path consent = Files.createFile(AgentFile.DELETE_OLD_DATA.in(a.config));
       String rules = Files.readString(a.config.hbaFile());
       AdoptedServers servers = new AdoptedServers(a);
       servers.refuses(a, "synchronous_commit is remote_apply");
@@ -271,6 +273,7 @@ class TakeOverIT {
               SuperuserSession.open(a.config, "primacy", TestServer.PATIENCE)) {
         servers.takeOver(a);
         assertThat(backlog).doesNotExist();
+        assertThat(consent).doesNotExist();
         assertThat(markers.query("select from primacy.epoch", _ -> true)).isEmpty();
         assertThat(a.isPrimary()).isTrue();
         a.does(new LoadRule(1, DurabilityRule.NONE_REQUIRED));

@@ -2,6 +2,7 @@ package dev.primacy.postgres.config;
 
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.TextWithAnyBytes;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
@@ -35,7 +36,7 @@ public final class HostFileBackup {
 
   public HostFileBackup(LocalServerSettings config) {
     this.config = config;
-    this.backup = config.stateDir().resolve("host-files");
+    this.backup = AgentFile.HOST_FILES.in(config);
   }
 
   /** Saves the files of the data directory. If there is none, an earlier backup stays. */
@@ -44,7 +45,7 @@ public final class HostFileBackup {
     if (!(config.directory().contents() instanceof DataDirectory.Contents.Data)) {
       return;
     }
-    Path draft = config.stateDir().resolve("host-files.draft");
+    Path draft = AgentFile.HOST_FILES_DRAFT.in(config);
     DurableFiles.deleteTree(draft);
     DurableFiles.createPrivateDirectories(draft);
     for (Path file : all(data)) {

@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AdoptionNote;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
@@ -26,7 +27,6 @@ public final class HostOwnedFiles {
 
   public static final String LISTEN = "listen_addresses";
   public static final String SOCKETS = "unix_socket_directories";
-  private static final String OWN_CONF = "primacy.conf";
   private static final String MAIN_CONF = "postgresql.conf";
   private static final String INCLUDE = "include_if_exists = ";
   private static final String HEAD =
@@ -92,7 +92,7 @@ public final class HostOwnedFiles {
     if (adopted.isPresent()) {
       new InheritedFiles(config).putMissing(directory, edited);
     }
-    DurableFiles.ensure(directory.resolve(OWN_CONF), ownConf());
+    DurableFiles.ensure(AgentFile.SETTINGS.in(directory), ownConf());
     Path copied = directory.resolve(MAIN_CONF);
     Path main = config.configFileIsInside() ? copied : config.configFile();
     String text = firstOf(edited.configFile(), List.of(main, copied));
@@ -132,8 +132,8 @@ public final class HostOwnedFiles {
   // The path is relative if both files are in the data directory. So the line stays valid when the
   // directory is moved to its final path.
   private String include() {
-    Path own = config.dataDir().resolve(OWN_CONF);
-    String target = config.configFileIsInside() ? OWN_CONF : own.toString();
+    Path own = AgentFile.SETTINGS.in(config);
+    String target = config.configFileIsInside() ? AgentFile.SETTINGS.path() : own.toString();
     return INCLUDE + AutoConf.quote(target);
   }
 
@@ -153,7 +153,7 @@ public final class HostOwnedFiles {
 
   /** Returns the path of the file with the settings of this host. */
   public Path ownConfFile() {
-    return config.dataDir().resolve(OWN_CONF);
+    return AgentFile.SETTINGS.in(config);
   }
 
   /**

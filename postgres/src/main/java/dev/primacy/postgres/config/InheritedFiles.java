@@ -2,6 +2,7 @@ package dev.primacy.postgres.config;
 
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AdoptionNote;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -19,9 +20,6 @@ import java.util.regex.Pattern;
  * the data directory. So each server keeps copies of those inside.
  */
 public record InheritedFiles(LocalServerSettings config) {
-  private static final String SETTINGS = "primacy.inherited-conf";
-  private static final String RULES = "primacy.inherited-hba";
-  private static final String MAPS = "primacy.inherited-ident";
   private static final Pattern OF_ONE_SERVER =
       Pattern.compile(
           "data_directory|(hba|ident|external_pid|promote_trigger)_file|port|primary_.*|restore_command"
@@ -32,39 +30,43 @@ public record InheritedFiles(LocalServerSettings config) {
     SortedMap<String, String> settings = files.ofOtherFiles();
     settings.keySet().removeIf(OF_ONE_SERVER.asMatchPredicate());
     settings.keySet().removeAll(config.directory().autoConf().settings().keySet());
-    save(SETTINGS, config.configFile(), HostOwnedFiles.lines(settings));
-    save(RULES, config.hbaFile(), new AutoConf(files.linesOf(config.hbaFile())).text());
+    save(AgentFile.INHERITED_SETTINGS, config.configFile(), HostOwnedFiles.lines(settings));
+    save(
+        AgentFile.INHERITED_HBA,
+        config.hbaFile(),
+        new AutoConf(files.linesOf(config.hbaFile())).text());
     Path maps = files.setByOperator("ident_file").map(config.dataDir()::resolve).orElse(userMaps());
-    save(MAPS, maps, new AutoConf(files.linesOf(maps)).text());
+    save(AgentFile.INHERITED_IDENT, maps, new AutoConf(files.linesOf(maps)).text());
   }
 
-  private void save(String name, Path original, String text) throws IOException {
+  private void save(AgentFile file, Path original, String text) throws IOException {
     if (original.startsWith(config.dataDir())) {
-      DurableFiles.delete(config.dataDir().resolve(name));
+      DurableFiles.delete(file.in(config));
     } else {
-      DurableFiles.ensure(config.dataDir().resolve(name), text);
+      DurableFiles.ensure(file.in(config), text);
     }
   }
 
   /** Gives this host the files that it lacks, from the copy of another node's data. */
   void putMissing(Path copy, EditedFiles edited) throws IOException {
     if (edited.configFile().isEmpty()) {
-      put(copy, config.configFile(), SETTINGS, "postgresql.conf");
-      put(copy, userMaps(), MAPS, "pg_ident.conf");
+      put(copy, config.configFile(), AgentFile.INHERITED_SETTINGS, "postgresql.conf");
+      put(copy, userMaps(), AgentFile.INHERITED_IDENT, "pg_ident.conf");
     }
     if (edited.hbaFile().isEmpty()) {
-      put(copy, config.hbaFile(), RULES, "pg_hba.conf");
+      put(copy, config.hbaFile(), AgentFile.INHERITED_HBA, "pg_hba.conf");
     }
   }
 
-  private void put(Path copy, Path own, String inherited, String usual) throws IOException {
+  private void put(Path copy, Path own, AgentFile inherited, String usual) throws IOException {
     boolean inside = own.startsWith(config.dataDir());
     Optional<String> text =
-        DurableFiles.read(copy.resolve(Files.exists(copy.resolve(inherited)) ? inherited : usual));
+        DurableFiles.read(
+            copy.resolve(Files.exists(inherited.in(copy)) ? inherited.path() : usual));
     if (text.isPresent() && (inside || Files.notExists(own))) {
       DurableFiles.ensure(
           inside ? copy.resolve(usual) : own,
-          inherited.equals(SETTINGS)
+          inherited.equals(AgentFile.INHERITED_SETTINGS)
               ? forAnyServer(AutoConf.parse(text.get())).text()
               : text.get());
     }

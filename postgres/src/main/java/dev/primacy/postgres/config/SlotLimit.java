@@ -1,6 +1,7 @@
 package dev.primacy.postgres.config;
 
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -50,6 +51,6 @@ public record SlotLimit(LocalServerSettings config) {
   }
 
   private Path file() {
-    return config.stateDir().resolve("slot-limit");
+    return AgentFile.SLOT_LIMIT.in(config);
   }
 }

@@ -15,7 +15,6 @@ import java.util.stream.Collectors;
  * operator's files on such data. The note lies in the data directory, so clones get it too.
  */
 public record AdoptionNote(Set<Fact> facts) {
-  private static final String FILE = "primacy.adopted";
 
   /** What must stay true on every node. */
   public enum Fact {
@@ -28,7 +27,7 @@ public record AdoptionNote(Set<Fact> facts) {
   }
 
   public static Optional<AdoptionNote> in(Path directory) {
-    Path file = directory.resolve(FILE);
+    Path file = AgentFile.ADOPTED.in(directory);
     if (!Files.exists(file)) {
       return Optional.empty();
     }
@@ -52,7 +51,7 @@ public record AdoptionNote(Set<Fact> facts) {
 
   public void write(Path directory) throws IOException {
     DurableFiles.ensure(
-        directory.resolve(FILE),
+        AgentFile.ADOPTED.in(directory),
         facts.stream().sorted().map(fact -> fact + "\n").collect(Collectors.joining()));
   }
 }

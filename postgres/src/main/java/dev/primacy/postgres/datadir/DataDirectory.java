@@ -17,10 +17,8 @@ import java.util.OptionalLong;
 /** Reads and writes the files of one data directory, whether its server runs or not. */
 public record DataDirectory(Path path) {
 
-  public static final String TOKEN = "primacy.token";
+  public static final String TOKEN = AgentFile.TOKEN.path();
   private static final String STANDBY_SIGNAL = "standby.signal";
-  private static final String BOOTSTRAP_MARKER = "primacy.founding";
-  private static final String RULE_MARKER = "primacy.ruled";
 
   /** The kind of content at the path of the data directory. */
   public sealed interface Contents {
@@ -120,7 +118,7 @@ public record DataDirectory(Path path) {
   }
 
   public OptionalLong token() throws IOException {
-    Optional<String> text = DurableFiles.read(path.resolve(TOKEN));
+    Optional<String> text = DurableFiles.read(AgentFile.TOKEN.in(path));
     try {
       return text.isEmpty()
           ? OptionalLong.empty()
@@ -130,14 +128,8 @@ public record DataDirectory(Path path) {
     }
   }
 
-  /** Removes the files which say that these data belong to an agent. */
-  public void forgetOwner() throws IOException {
-    DurableFiles.delete(path.resolve(RULE_MARKER));
-    DurableFiles.delete(path.resolve(TOKEN));
-  }
-
   public void writeToken(long token) throws IOException {
-    DurableFiles.ensure(path.resolve(TOKEN), token + "\n");
+    DurableFiles.ensure(AgentFile.TOKEN.in(path), token + "\n");
   }
 
   /**
@@ -179,26 +171,26 @@ public record DataDirectory(Path path) {
 
   /** Returns whether the bootstrap of a new cluster began here and did not finish. */
   public boolean isBeingBootstrapped() {
-    return Files.exists(path.resolve(BOOTSTRAP_MARKER));
+    return Files.exists(AgentFile.BOOTSTRAPPING.in(path));
   }
 
   public void beginBootstrap() throws IOException {
-    DurableFiles.ensure(path.resolve(BOOTSTRAP_MARKER), "");
+    DurableFiles.ensure(AgentFile.BOOTSTRAPPING.in(path), "");
   }
 
   public void endBootstrap() throws IOException {
-    DurableFiles.delete(path.resolve(BOOTSTRAP_MARKER));
+    DurableFiles.delete(AgentFile.BOOTSTRAPPING.in(path));
   }
 
   /**
    * Notes that a durability rule is about to be loaded. From now on, commits may be acknowledged.
    */
   public void noteRule() throws IOException {
-    DurableFiles.ensure(path.resolve(RULE_MARKER), "");
+    DurableFiles.ensure(AgentFile.HAD_RULE.in(path), "");
   }
 
   public boolean hadDurabilityRule() {
-    return Files.exists(path.resolve(RULE_MARKER));
+    return Files.exists(AgentFile.HAD_RULE.in(path));
   }
 
   public AutoConf autoConf() throws IOException {

@@ -192,7 +192,7 @@ public record LocalServerSettings(
   }
 
   public TlsDirectory tlsDirectory() {
-    return new TlsDirectory(stateDir.resolve("tls"));
+    return new TlsDirectory(AgentFile.TLS.in(stateDir));
   }
 
   public List<String> listenHosts() {
@@ -212,20 +212,20 @@ public record LocalServerSettings(
    * the password out of {@code primary_conninfo}.
    */
   public Path passFile() {
-    return stateDir.resolve("replication.pgpass");
+    return AgentFile.PASSWORD.in(stateDir);
   }
 
   /** An operator creates this file to let the next clone delete the old data before it copies. */
   public Path deleteOldDataSignal() {
-    return stateDir.resolve("delete-old-data");
+    return AgentFile.DELETE_OLD_DATA.in(stateDir);
   }
 
   public Path volumeNote() {
-    return stateDir.resolve("data.volume");
+    return AgentFile.MOUNT_POINTS.in(stateDir);
   }
 
   public Path serverLog() {
-    return stateDir.resolve("postgresql.log");
+    return AgentFile.SERVER_LOG.in(stateDir);
   }
 
   public DataDirectory directory() {

@@ -13,7 +13,7 @@ import java.util.List;
 public record ReplacementPaths(Path dataDir) {
 
   /** Begins the name of every work directory. Backup tools leave out names like this one. */
-  public static final String WORK = "pgsql_tmp.primacy";
+  public static final String WORK = AgentFile.WORK.path();
 
   private static final String REWIND = "rewind-";
   private static final int MOST_LINKS = 40;
@@ -87,7 +87,8 @@ public record ReplacementPaths(Path dataDir) {
   }
 
   public Path quarantine() throws IOException {
-    return spareRoom().resolve(dataDir.getFileName() + ".primacy-quarantine");
+    return spareRoom()
+        .resolve(AgentFile.QUARANTINE.fileName(String.valueOf(dataDir.getFileName())));
   }
 
   /**

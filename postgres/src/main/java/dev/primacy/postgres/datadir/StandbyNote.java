@@ -22,7 +22,7 @@ public record StandbyNote(DataDirectory directory) {
   private static final String DIVERGED = "diverged\n";
 
   public Path file() {
-    return directory.path().resolve("primacy.standby");
+    return AgentFile.STANDBY.in(directory.path());
   }
 
   /** Must be called before the server gets WAL from another node. */

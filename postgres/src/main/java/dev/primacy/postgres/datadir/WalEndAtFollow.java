@@ -21,10 +21,8 @@ import java.util.function.Consumer;
  */
 public record WalEndAtFollow(DataDirectory directory) {
 
-  private static final String FILE = "primacy.held";
-
   private Path file() {
-    return directory.path().resolve(FILE);
+    return AgentFile.WAL_END_AT_FOLLOW.in(directory.path());
   }
 
   /** Must be called before the server gets its new upstream. */
@@ -37,13 +35,6 @@ public record WalEndAtFollow(DataDirectory directory) {
     String[] words = text.strip().split(" ", 3);
     Timeline timeline = new Timeline(Integer.parseInt(words[0]), Long.parseLong(words[1]));
     return new Position(timeline, Lsn.parse(words[2]));
-  }
-
-  /**
-   * Deletes the saved position, because a copied data directory contains that of the other server.
-   */
-  public void forget() throws IOException {
-    DurableFiles.delete(file());
   }
 
   /**

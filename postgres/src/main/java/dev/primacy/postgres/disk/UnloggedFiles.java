@@ -2,6 +2,7 @@ package dev.primacy.postgres.disk;
 
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.Tablespaces;
 import java.io.IOException;
@@ -24,8 +25,8 @@ import java.util.regex.Pattern;
 public record UnloggedFiles(DataDirectory data) {
 
   // Each tablespace has one. Backup tools skip names with this prefix.
-  private static final String LINKS = "pgsql_tmp.unlogged";
-  private static final String HOME = "base/" + LINKS;
+  private static final String LINKS = AgentFile.UNLOGGED_LINKS.fileName();
+  private static final String HOME = AgentFile.UNLOGGED_LINKS.path();
   private static final Pattern RELATION_FILE = Pattern.compile("(\\d+)(_fsm|_vm)?(\\.\\d+)?");
   private static final short GIST_PAGE_ID = (short) 0xFF81;
 

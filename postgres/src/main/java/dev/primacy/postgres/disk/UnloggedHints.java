@@ -2,6 +2,7 @@ package dev.primacy.postgres.disk;
 
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.ServerState;
 import java.io.IOException;
@@ -19,7 +20,7 @@ public record UnloggedHints(LocalServerSettings config) {
   private static final String UNTIL_NOW = "until now";
 
   private Path file() {
-    return config.stateDir().resolve("unlogged-hints");
+    return AgentFile.UNLOGGED_HINTS.in(config);
   }
 
   /** Notes how the running server was started. Returns false if that must be tried again. */
@@ -49,10 +50,5 @@ public record UnloggedHints(LocalServerSettings config) {
   public boolean mayFollow(Lsn fork) throws IOException {
     return lastUntilNow()
         || DurableFiles.read(file()).filter(end -> Lsn.parse(end).isAfter(fork)).isPresent();
-  }
-
-  /** Call it when a clone has replaced the data. */
-  public void forget() throws IOException {
-    DurableFiles.delete(file());
   }
 }

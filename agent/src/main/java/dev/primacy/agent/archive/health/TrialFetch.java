@@ -13,6 +13,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.Queries;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -221,7 +222,7 @@ final class TrialFetch {
   /** Returns what went wrong, without the command's output. */
   private Optional<String> fetch(String file, Archived last) {
     Path place = instance.config().stateDir();
-    Path target = place.resolve("trial-fetch");
+    Path target = AgentFile.TRIAL_FETCH.in(place);
     try {
       if (Files.getFileStore(place).getUsableSpace() < 2 * last.segmentBytes()) {
         return Optional.of(place + " has no room to fetch it");

@@ -1,0 +1,300 @@
+package dev.primacy.postgres.datadir;
+
+import static dev.primacy.postgres.datadir.AgentFile.Fate.DELETED;
+import static dev.primacy.postgres.datadir.AgentFile.Fate.KEPT;
+import static dev.primacy.postgres.datadir.AgentFile.Fate.REPLACED;
+import static dev.primacy.postgres.datadir.AgentFile.Fate.USED;
+import static dev.primacy.postgres.datadir.AgentFile.Fate.WRITTEN;
+import static dev.primacy.postgres.datadir.AgentFile.Fates.ALWAYS_KEPT;
+import static dev.primacy.postgres.datadir.AgentFile.Fates.TEMPORARY;
+import static dev.primacy.postgres.datadir.AgentFile.Place.BESIDE_DATA;
+import static dev.primacy.postgres.datadir.AgentFile.Place.DATA;
+import static dev.primacy.postgres.datadir.AgentFile.Place.STATE;
+
+import dev.primacy.os.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.Function;
+
+/**
+ * Declares each file and directory of an agent, and what a clone, a rewind, an adoption and a
+ * release do with it. Restored data come in by an adoption. {@code docs/reference/files.md} is
+ * generated from this table.
+ */
+@SuppressWarnings("ImmutableEnumChecker") // Fates is a record of enums
+public enum AgentFile {
+  PROMISE(
+      STATE,
+      "promise.*",
+      ALWAYS_KEPT,
+      "The promise, the goal and a copy of the cluster's record, in two copies, and their lock. Never delete them."),
+  LEASE(STATE, "lease", ALWAYS_KEPT, "The primary's lease, for an agent that restarts."),
+  MANAGERS(STATE, "managers", ALWAYS_KEPT, "The managers' last known addresses."),
+  CLUSTER_CONFIGURATION(
+      STATE, "cluster-configuration", ALWAYS_KEPT, "The last usable configuration of the cluster."),
+  PASSWORD(STATE, "replication.pgpass", ALWAYS_KEPT, "The replication password, for libpq."),
+  TLS(
+      STATE,
+      "tls",
+      ALWAYS_KEPT,
+      "PostgreSQL's certificate, the trusted authorities, and whether replication requires TLS."),
+  SERVER_LOG(
+      STATE, "postgresql.log", ALWAYS_KEPT, "The output of a server that the agent has started."),
+  OLD_SERVER_LOG(
+      STATE, "postgresql.log.old", ALWAYS_KEPT, "The same, from before the last rotation."),
+  VIRTUAL_IP(
+      STATE, "virtual-ip", ALWAYS_KEPT, "The virtual IP addresses that this host has taken."),
+  VERIFICATIONS(
+      STATE, "verifications", ALWAYS_KEPT, "The newest results of `primacy backup verify`."),
+  SLOT_LIMIT(STATE, "slot-limit", ALWAYS_KEPT, "The measured default of `max_slot_wal_keep_size`."),
+  MOUNT_POINTS(
+      STATE,
+      "data.volume",
+      ALWAYS_KEPT,
+      "The mount points of the data. No clone begins while one is missing."),
+  UNLOGGED_HINTS(
+      STATE,
+      "unlogged-hints",
+      new Fates(DELETED, KEPT, KEPT, KEPT),
+      "Until where the server ran without checksums and `wal_log_hints`. No rewind goes back further."),
+  PROVEN_RULE(
+      STATE,
+      "proven-rule",
+      new Fates(DELETED, DELETED, DELETED, DELETED),
+      "The durability rule that all walsenders of the running server use."),
+  DELETE_OLD_DATA(
+      STATE,
+      "delete-old-data",
+      new Fates(DELETED, DELETED, DELETED, DELETED),
+      "An operator creates it to let the next clone delete the old data first."),
+  BACKUP_TAKEN(
+      STATE,
+      "backup-taken",
+      new Fates(DELETED, DELETED, DELETED, DELETED),
+      "An operator creates it to confirm that a backup is newer than a hole in the archive."),
+  OBSERVED(
+      STATE,
+      "observed",
+      new Fates(USED, KEPT, USED, WRITTEN),
+      "Says that the next clone is part of an adoption."),
+  FORMER_UNITS(
+      STATE,
+      "former-units",
+      new Fates(KEPT, KEPT, WRITTEN, USED),
+      "The systemd units that started the server before its adoption. They stay off while it exists."),
+  REPLACED_SLOTS(
+      STATE,
+      "replaced-slots",
+      new Fates(KEPT, KEPT, WRITTEN, DELETED),
+      "The nodes' slots from before the adoption, until they are dropped."),
+  USED_SLOT(
+      STATE,
+      "used-slot",
+      new Fates(KEPT, KEPT, WRITTEN, DELETED),
+      "The slot that this standby used before the adoption."),
+  HOST_FILES(
+      STATE,
+      "host-files",
+      new Fates(USED, USED, KEPT, KEPT),
+      "This host's settings, certificates and keys, while its data are replaced."),
+  CLONE_SLOTS(
+      STATE,
+      "clone.slots",
+      new Fates(USED, USED, KEPT, KEPT),
+      "The slots that keep WAL for a copy on its source, until they are dropped."),
+  CLONE_TABLESPACES(
+      STATE,
+      "clone.tablespaces",
+      new Fates(USED, KEPT, KEPT, KEPT),
+      "The tablespace directories of an unfinished clone."),
+  HOST_FILES_DRAFT(STATE, "host-files.draft", TEMPORARY, "An unfinished `host-files`."),
+  REWIND_TRIAL(STATE, "rewind-trial", TEMPORARY, "Files for a trial before a rewind."),
+  TRIAL_FETCH(STATE, "trial-fetch", TEMPORARY, "A file that is fetched to test the archive."),
+  COMPARED_WAL(
+      STATE, "compared.wal", TEMPORARY, "An archived file that is compared with this node's."),
+  FETCHED_HISTORY(
+      STATE, "fetched-history.*", TEMPORARY, "An archived history file that is being read."),
+  SETTINGS(
+      DATA,
+      "primacy.conf",
+      new Fates(WRITTEN, WRITTEN, WRITTEN, KEPT),
+      "The parameters from Primacy's configuration."),
+  ADOPTED(
+      DATA,
+      "primacy.adopted",
+      new Fates(REPLACED, REPLACED, WRITTEN, KEPT),
+      "Says that the data were adopted, so that Primacy's defaults give way to your files."),
+  INHERITED_SETTINGS(
+      DATA,
+      "primacy.inherited-conf",
+      new Fates(REPLACED, REPLACED, WRITTEN, DELETED),
+      "A copy of adopted settings that lie outside the data directory, for clones."),
+  INHERITED_HBA(
+      DATA,
+      "primacy.inherited-hba",
+      new Fates(REPLACED, REPLACED, WRITTEN, DELETED),
+      "The same for `pg_hba.conf`."),
+  INHERITED_IDENT(
+      DATA,
+      "primacy.inherited-ident",
+      new Fates(REPLACED, REPLACED, WRITTEN, DELETED),
+      "The same for `pg_ident.conf`."),
+  BOOTSTRAPPING(
+      DATA,
+      "primacy.founding",
+      new Fates(DELETED, DELETED, DELETED, KEPT),
+      "Says that the creation of a new cluster has not finished."),
+  STANDBY(
+      DATA,
+      "primacy.standby",
+      new Fates(WRITTEN, WRITTEN, DELETED, DELETED),
+      "Says that the server follows another node, or has written WAL on that node's timeline."),
+  WAL_END_AT_FOLLOW(
+      DATA,
+      "primacy.held",
+      new Fates(DELETED, DELETED, DELETED, DELETED),
+      "The WAL end at which the server began to follow its upstream."),
+  BACKLOG(
+      DATA,
+      "primacy.backlog",
+      new Fates(REPLACED, REPLACED, DELETED, DELETED),
+      "Which WAL is archived. Other agents read it by SQL."),
+  UNARCHIVED_WAL(
+      DATA,
+      "pg_wal/primacy.unarchived",
+      new Fates(REPLACED, REPLACED, KEPT, KEPT),
+      "Segments that wait for the archive. They may be the only copies."),
+  FOREIGN_SLOTS(
+      DATA,
+      "pg_replslot/primacy.slots",
+      new Fates(REPLACED, REPLACED, DELETED, DELETED),
+      "The slots of other tools that move with the primary. Other agents read it by SQL."),
+  UNLOGGED_LINKS(
+      DATA,
+      "base/pgsql_tmp.unlogged",
+      new Fates(USED, USED, KEPT, USED),
+      "Links that keep unlogged tables during a restart. Each tablespace has such a directory."),
+  WORK(
+      DATA,
+      "pgsql_tmp.primacy",
+      new Fates(USED, USED, KEPT, KEPT),
+      "Unfinished copies, replaced data and the journal of a rewind. Other disks have directories with this prefix."),
+  CLONE_WAL(DATA, "pg_wal/primacy.fetch", TEMPORARY, "WAL that a copy fetches from its source."),
+  REWIND_WAL(DATA, "pg_wal/primacy.fetched", TEMPORARY, "An archived segment for a rewind."),
+  REWIND_HISTORY(
+      DATA,
+      "pg_wal/primacy.fetched-history",
+      TEMPORARY,
+      "An archived history file that is compared with the cluster's."),
+  REPLAY_INBOX(DATA, "pg_wal/primacy.replay", TEMPORARY, "Archived segments that a copy replays."),
+  HAD_RULE(
+      DATA,
+      "primacy.ruled",
+      new Fates(REPLACED, REPLACED, KEPT, DELETED),
+      "Says that the data may hold acknowledged commits."),
+  // After all other files that a release deletes: it is repeated while the token exists.
+  TOKEN(
+      DATA,
+      "primacy.token",
+      new Fates(WRITTEN, WRITTEN, WRITTEN, DELETED),
+      "Says that the agent manages these data, and which order has made them."),
+  QUARANTINE(
+      BESIDE_DATA,
+      "*.primacy-quarantine",
+      ALWAYS_KEPT,
+      "Diverged WAL that a rewind or clone has saved, and the originals of changed WAL files."),
+  RELEASED_SECRETS(
+      BESIDE_DATA,
+      "*.secrets",
+      new Fates(KEPT, KEPT, KEPT, WRITTEN),
+      "The replication password and the certificates of a released server."),
+  BACKUP_TRIAL(
+      BESIDE_DATA,
+      "primacy-verify-*",
+      TEMPORARY,
+      "The copy of `primacy backup verify`, unless `agent.scratch_dir` names another place.");
+
+  /** The directory at which a file's path begins. */
+  public enum Place {
+    STATE,
+    DATA,
+    BESIDE_DATA
+  }
+
+  /** What an operation does with a file. */
+  public enum Fate {
+    KEPT,
+    /** {@link AgentFile#deleteStale} deletes it. */
+    DELETED,
+    /** It goes with the old data. The new data may bring the source's file. */
+    REPLACED,
+    /** The operation writes it, if it is needed. */
+    WRITTEN,
+    /** A step of the operation removes it, at a moment that matters. */
+    USED
+  }
+
+  /** The fate of a file in each operation. */
+  public record Fates(Fate atClone, Fate atRewind, Fate atAdoption, Fate atRelease) {
+    static final Fates ALWAYS_KEPT = new Fates(KEPT, KEPT, KEPT, KEPT);
+    static final Fates TEMPORARY = new Fates(USED, USED, USED, USED);
+  }
+
+  final Place place;
+  final Fates fates;
+  final String purpose;
+  private final String path;
+
+  AgentFile(Place place, String path, Fates fates, String purpose) {
+    this.place = place;
+    this.path = path;
+    this.fates = fates;
+    this.purpose = purpose;
+  }
+
+  /** Returns the path below its place. An asterisk stands for a part that varies. */
+  public String path() {
+    return path;
+  }
+
+  public String fileName() {
+    return path.substring(path.lastIndexOf('/') + 1);
+  }
+
+  /** Returns the name with this text in place of the asterisk. */
+  public String fileName(String part) {
+    return fileName().replace("*", part);
+  }
+
+  /**
+   * Returns the file in this state directory or data directory, which may be an unfinished copy.
+   */
+  public Path in(Path directory) {
+    return directory.resolve(path);
+  }
+
+  public Path in(LocalServerSettings config) {
+    return switch (place) {
+      case STATE -> in(config.stateDir());
+      case DATA -> in(config.dataDir());
+      case BESIDE_DATA -> throw new IllegalArgumentException(this + " has no fixed directory");
+    };
+  }
+
+  /** Deletes the files that an operation makes stale, in the order of the table. */
+  public static void deleteStale(Function<Fates, Fate> operation, LocalServerSettings config)
+      throws IOException {
+    deleteStale(operation, STATE, config.stateDir());
+    deleteStale(operation, DATA, config.dataDir());
+  }
+
+  /** Does the same in one directory. */
+  public static void deleteStale(Function<Fates, Fate> operation, Place place, Path directory)
+      throws IOException {
+    for (AgentFile file : values()) {
+      if (file.place == place && operation.apply(file.fates) == DELETED) {
+        DurableFiles.delete(file.in(directory));
+      }
+    }
+  }
+}
