@@ -549,7 +549,7 @@ public final class Agent implements AutoCloseable {
         observed
             .addAllFindings(role.failure().stream().toList())
             .addAllFindings(ports.findings())
-            .addAllFindings(taskReport.findings(System.nanoTime()))
+            .addAllFindings(taskReport.findings(report.server(), System.nanoTime()))
             .addAllFindings(otherTools.findings())
             .setVerifications(verifier.known())
             .addAllVirtualIps(new VirtualIpNotes(settings.postgres().stateDir()).held())

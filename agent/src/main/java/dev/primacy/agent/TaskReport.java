@@ -2,6 +2,7 @@ package dev.primacy.agent;
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.metrics.AgentMetric;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.os.BackgroundTask;
@@ -21,12 +22,16 @@ final class TaskReport {
     this.tasks = tasks;
   }
 
-  /** Returns a finding for each task that keeps failing, and logs the changes. */
-  List<ServerFinding> findings(long nowNanos) {
+  /**
+   * Returns a finding for each task that keeps failing, and logs the changes. While the server does
+   * not answer, the tasks would only repeat that.
+   */
+  List<ServerFinding> findings(ObservedServer server, long nowNanos) {
     findings.publish(
         "its background tasks",
         tasks.statuses(nowNanos).stream()
             .filter(BackgroundTask.Status::keepsFailing)
+            .filter(_ -> !(server instanceof ObservedServer.Unresponsive))
             .map(TaskReport::toFinding)
             .toList());
     return findings.all();

@@ -3,6 +3,7 @@ package dev.primacy.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.TaskSupervisor;
@@ -27,6 +28,7 @@ final class BackgroundTasksTest {
   private final TaskReport report = new TaskReport(tasks);
   private final BackgroundTask task = BackgroundTask.named("slots");
   private final AtomicInteger runs = new AtomicInteger();
+  private ObservedServer server = new ObservedServer.Absent();
 
   @AfterEach
   void close() {
@@ -48,7 +50,7 @@ final class BackgroundTasksTest {
   }
 
   private List<String> findingsAfter(int seconds) {
-    return report.findings(Deadline.in(Duration.ofSeconds(seconds)).atNanos()).stream()
+    return report.findings(server, Deadline.in(Duration.ofSeconds(seconds)).atNanos()).stream()
         .map(finding -> finding.getCause())
         .toList();
   }
@@ -143,5 +145,13 @@ final class BackgroundTasksTest {
     } finally {
       new RandomAccessFile(pipe.toFile(), "rw").close();
     }
+  }
+
+  @Test
+  void aServerThatHangsIsNotReportedOnceForEachTask() {
+    failRuns(3);
+    server = new ObservedServer.Unresponsive("it hangs");
+
+    assertThat(findingsAfter(31)).isEmpty();
   }
 }

@@ -20,8 +20,6 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The replication slots that this node's clones and rewinds have on their sources. Such a slot
@@ -32,8 +30,6 @@ import org.slf4j.LoggerFactory;
 public final class CloneSlots {
 
   public static final String PREFIX = "primacy__clone_";
-
-  private static final Logger LOGGER = LoggerFactory.getLogger(CloneSlots.class);
 
   private static final long CAUGHT_UP_BYTES = 16L << 20;
   private static final Duration PAUSE = Duration.ofSeconds(10);
@@ -104,15 +100,8 @@ public final class CloneSlots {
    */
   public void releaseIfDue(Lsn end, ChangeGate gate) {
     if (Files.exists(slotsFile)) {
-      releases.start(PAUSE, () -> gate.run(ChangeKind.WAL_RETENTION, () -> releaseSoon(end)));
-    }
-  }
-
-  private void releaseSoon(Lsn end) {
-    try {
-      release(Optional.of(end));
-    } catch (IOException e) {
-      LOGGER.warn("cannot delete the replication slot of the last clone", e);
+      releases.start(
+          PAUSE, () -> gate.run(ChangeKind.WAL_RETENTION, () -> release(Optional.of(end))));
     }
   }
 

@@ -17,8 +17,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the log small that PostgreSQL writes beside the agent's state. The server has the file
@@ -26,8 +24,6 @@ import org.slf4j.LoggerFactory;
  * be lost.
  */
 public final class ServerLogRotation {
-
-  private static final Logger LOGGER = LoggerFactory.getLogger(ServerLogRotation.class);
 
   private static final long LARGEST = 64L << 20;
   private static final Duration PAUSE = Duration.ofSeconds(10);
@@ -59,15 +55,7 @@ public final class ServerLogRotation {
   /** Begins to move the content to a second file if there is too much. */
   public void rotateIfNeeded(ChangeGate gate) {
     if (logFile.toFile().length() > largest) {
-      rotations.start(PAUSE, () -> gate.run(ChangeKind.STATE_DIRECTORY, this::rotate));
-    }
-  }
-
-  private void rotate() {
-    try {
-      move();
-    } catch (IOException e) {
-      LOGGER.warn("cannot rotate the log file {}", logFile, e);
+      rotations.start(PAUSE, () -> gate.run(ChangeKind.STATE_DIRECTORY, this::move));
     }
   }
 

@@ -138,41 +138,33 @@ public final class TimelineWatch {
     }
   }
 
-  private void search(Run run) {
+  private void search(Run run) throws IOException {
     Deadline deadline = Deadline.in(ArchivedHistories.FOR_FETCH, () -> !isCurrent(run));
-    try {
-      if (!run.primary()) {
-        archive.lookAbove(run.timeline(), deadline);
-      } else if (archive.isReadable()) {
-        List<ServerFinding> found = archive.review(run.lineage(), deadline);
-        if (!found.isEmpty() || !deadline.hasPassed()) {
-          publish(run, FOREIGN, found);
-        }
-      } else {
-        boolean stuck = waited.equals(Optional.of(run)) && archive.waits(run.timeline());
-        waited = Optional.of(run);
-        publish(
-            run,
-            FOREIGN,
-            stuck ? List.of(ArchivedHistories.possibleClash(run.timeline())) : List.of());
+    if (!run.primary()) {
+      archive.lookAbove(run.timeline(), deadline);
+    } else if (archive.isReadable()) {
+      List<ServerFinding> found = archive.review(run.lineage(), deadline);
+      if (!found.isEmpty() || !deadline.hasPassed()) {
+        publish(run, FOREIGN, found);
       }
-    } catch (IOException e) {
-      LOGGER.debug("cannot look for timelines in the archive; the next round tries again", e);
+    } else {
+      boolean stuck = waited.equals(Optional.of(run)) && archive.waits(run.timeline());
+      waited = Optional.of(run);
+      publish(
+          run,
+          FOREIGN,
+          stuck ? List.of(ArchivedHistories.possibleClash(run.timeline())) : List.of());
     }
   }
 
-  private void keep(Run run) {
-    try {
-      if (!kept.equals(Optional.of(run))
-          && instance.gate().run(ChangeKind.ARCHIVE, () -> restoreOriginals(run.lineage()))) {
-        skipped.clear();
-        kept = Optional.of(run);
-      }
-      if (run.primary() && !run.lineage().skippedNumbers().isEmpty()) {
-        keepSkipped(run);
-      }
-    } catch (IOException | SQLException e) {
-      LOGGER.debug("cannot check the history files; the next round tries again", e);
+  private void keep(Run run) throws IOException, SQLException {
+    if (!kept.equals(Optional.of(run))
+        && instance.gate().run(ChangeKind.ARCHIVE, () -> restoreOriginals(run.lineage()))) {
+      skipped.clear();
+      kept = Optional.of(run);
+    }
+    if (run.primary() && !run.lineage().skippedNumbers().isEmpty()) {
+      keepSkipped(run);
     }
   }
 
