@@ -12,6 +12,7 @@ import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.wal.WalFileNames;
 import java.io.IOException;
@@ -137,7 +138,7 @@ final class ArchiveComparison {
   }
 
   private Path scratchFile() {
-    return instance.config().stateDir().resolve("compared.wal");
+    return AgentFile.COMPARED_WAL.in(instance.config());
   }
 
   private ServerFinding describeMismatch(String name, boolean isCut) {

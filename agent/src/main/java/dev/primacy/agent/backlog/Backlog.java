@@ -1,6 +1,7 @@
 package dev.primacy.agent.backlog;
 
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.wal.WalFileNames;
 import java.util.Collection;
 import java.util.List;
@@ -30,7 +31,7 @@ import java.util.stream.Stream;
 record Backlog(String next, NavigableSet<Long> late, int history, Optional<Owner> owner) {
 
   /** Lies in the data directory, so that other nodes can read it and a clone begins with it. */
-  static final String FILE = "primacy.backlog";
+  static final String FILE = AgentFile.BACKLOG.path();
 
   private static final long MOST_LATE = 200_000;
   private static final Pattern RANGE = Pattern.compile("(\\d{1,15})-(\\d{1,15})");

@@ -10,10 +10,8 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.BackgroundTask;
-import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.session.KeptSession;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -188,13 +186,5 @@ public final class BacklogKeeper implements AutoCloseable {
     rounds.enqueue(asStandby::close);
     rounds.enqueue(session::close);
     rounds.shutDown();
-  }
-
-  /**
-   * Deletes the notes that came with restored or released data. PostgreSQL's own status files count
-   * then.
-   */
-  public static void forgetNotes(DataDirectory directory) throws IOException {
-    DurableFiles.delete(directory.path().resolve(Backlog.FILE));
   }
 }

@@ -2,6 +2,7 @@ package dev.primacy.agent.backlog;
 
 import dev.primacy.agent.copy.CopySpace;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -17,7 +18,7 @@ import java.util.Set;
  */
 record KeptSegments(Path wal) {
 
-  static final String DIRECTORY = "primacy.unarchived";
+  static final String DIRECTORY = AgentFile.UNARCHIVED_WAL.fileName();
 
   /** Writes a segment to a file, and returns whether it is complete. */
   interface Source {

@@ -13,6 +13,7 @@ import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.wal.WalFileNames;
 import java.io.IOException;
@@ -215,7 +216,7 @@ final class PrimaryBacklog {
   }
 
   private Path confirmationFile() {
-    return instance.config().stateDir().resolve("backup-taken");
+    return AgentFile.BACKUP_TAKEN.in(instance.config());
   }
 
   private ServerFinding describeHole(SegmentChain chain, List<Long> hole) {

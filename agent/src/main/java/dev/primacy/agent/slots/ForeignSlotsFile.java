@@ -1,6 +1,7 @@
 package dev.primacy.agent.slots;
 
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,7 +17,7 @@ import java.util.List;
  */
 final class ForeignSlotsFile {
 
-  static final String PATH = "pg_replslot/primacy.slots";
+  static final String PATH = AgentFile.FOREIGN_SLOTS.path();
 
   private static final String KEPT = "kept ";
   private static final String DROPPED = "dropped ";

@@ -1,6 +1,7 @@
 package dev.primacy.agent.slots;
 
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -68,10 +69,10 @@ public record ReplacedSlots(LocalServerSettings config) {
   }
 
   private Path usedFile() {
-    return config.stateDir().resolve("used-slot");
+    return AgentFile.USED_SLOT.in(config);
   }
 
   private Path file() {
-    return config.stateDir().resolve("replaced-slots");
+    return AgentFile.REPLACED_SLOTS.in(config);
   }
 }

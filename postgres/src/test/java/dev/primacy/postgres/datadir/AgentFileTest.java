@@ -41,7 +41,7 @@ final class AgentFileTest {
           Pattern.COMMENTS);
 
   @ParameterizedTest
-  @CsvSource({"postgres", "monitor", "fencing"})
+  @CsvSource({"agent", "postgres", "monitor", "fencing"})
   void theCodeNamesNoUndeclaredFile(String module) throws IOException {
     List<String> found = new ArrayList<>();
     try (Stream<Path> all = Files.walk(Path.of("..", module, "src/main/java"))) {
