@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -96,28 +97,15 @@ public record LocalFacts(
   }
 
   public LocalFacts with(ObservedServer found) {
-    return with(found, trouble, limits, rewindPending, shutdown);
+    return copyWith(copy -> copy.server = found);
   }
 
   public LocalFacts with(Shutdown begun) {
-    return with(server, trouble, limits, rewindPending, Optional.of(begun));
+    return copyWith(copy -> copy.shutdown = Optional.of(begun));
   }
 
   public LocalFacts withStoredTimeline(Timeline newest) {
-    return new LocalFacts(
-        systemId,
-        token,
-        incarnation,
-        fsync,
-        server,
-        trouble,
-        limits,
-        rewindPending,
-        shutdown,
-        Optional.of(newest),
-        archivedTimeline,
-        failoverSlots,
-        watchdog);
+    return copyWith(copy -> copy.storedTimeline = Optional.of(newest));
   }
 
   public LocalFacts plusFailoverSlots(List<String> more) {
@@ -125,88 +113,59 @@ public record LocalFacts(
   }
 
   public LocalFacts withFailoverSlots(List<String> usable) {
-    return new LocalFacts(
-        systemId,
-        token,
-        incarnation,
-        fsync,
-        server,
-        trouble,
-        limits,
-        rewindPending,
-        shutdown,
-        storedTimeline,
-        archivedTimeline,
-        usable,
-        watchdog);
+    return copyWith(copy -> copy.failoverSlots = usable);
   }
 
   public LocalFacts withArchivedTimeline(int number) {
-    return new LocalFacts(
-        systemId,
-        token,
-        incarnation,
-        fsync,
-        server,
-        trouble,
-        limits,
-        rewindPending,
-        shutdown,
-        storedTimeline,
-        number,
-        failoverSlots,
-        watchdog);
+    return copyWith(copy -> copy.archivedTimeline = number);
   }
 
   public LocalFacts withWatchdog(Optional<Duration> timeout) {
-    return new LocalFacts(
-        systemId,
-        token,
-        incarnation,
-        fsync,
-        server,
-        trouble,
-        limits,
-        rewindPending,
-        shutdown,
-        storedTimeline,
-        archivedTimeline,
-        failoverSlots,
-        timeout);
+    return copyWith(copy -> copy.watchdog = timeout);
   }
 
   public LocalFacts withTrouble(String words) {
-    return with(server, Optional.of(words), limits, rewindPending, shutdown);
+    return copyWith(copy -> copy.trouble = Optional.of(words));
   }
 
   public LocalFacts withLimits(SortedMap<String, Long> found) {
-    return with(server, trouble, found, rewindPending, shutdown);
+    return copyWith(copy -> copy.limits = found);
   }
 
   public LocalFacts withRewindPending(boolean pending) {
-    return with(server, trouble, limits, pending, shutdown);
+    return copyWith(copy -> copy.rewindPending = pending);
   }
 
-  private LocalFacts with(
-      ObservedServer server,
-      Optional<String> trouble,
-      SortedMap<String, Long> limits,
-      boolean rewindPending,
-      Optional<Shutdown> shutdown) {
+  private LocalFacts copyWith(Consumer<Copy> change) {
+    Copy copy = new Copy();
+    change.accept(copy);
     return new LocalFacts(
         systemId,
         token,
         incarnation,
         fsync,
-        server,
-        trouble,
-        limits,
-        rewindPending,
-        shutdown,
-        storedTimeline,
-        archivedTimeline,
-        failoverSlots,
-        watchdog);
+        copy.server,
+        copy.trouble,
+        copy.limits,
+        copy.rewindPending,
+        copy.shutdown,
+        copy.storedTimeline,
+        copy.archivedTimeline,
+        copy.failoverSlots,
+        copy.watchdog);
+  }
+
+  /** The components that a copy may change. */
+  private final class Copy {
+    ObservedServer server = server();
+    Optional<String> trouble = trouble();
+    SortedMap<String, Long> limits = limits();
+    boolean rewindPending = rewindPending();
+    Optional<Shutdown> shutdown = shutdown();
+    Optional<Timeline> storedTimeline = storedTimeline();
+    int archivedTimeline = archivedTimeline();
+    List<String> failoverSlots = failoverSlots();
+    Optional<Duration> watchdog = watchdog();
   }
 
   public LocalFacts withPlannedStop() {

@@ -104,14 +104,14 @@ public record LocalServerSettings(
 
   /** Returns these settings with others of the kind that a running agent can take over. */
   public LocalServerSettings with(Map<String, String> changedParameters, List<String> changedHba) {
-    return with(changedParameters, changedHba, ident, cluster);
+    return with(changedParameters, changedHba, ident, cluster, tls);
   }
 
   /**
    * Returns these settings with the parameters, client rules, user maps and TLS of {@code changed}.
    */
   public LocalServerSettings withReloadable(LocalServerSettings changed) {
-    return with(changed.parameters, changed.hba, changed.ident, cluster).withTls(changed.tls);
+    return with(changed.parameters, changed.hba, changed.ident, cluster, changed.tls);
   }
 
   /** Adds a cluster's configuration. This host's parameters win, and its lines come first. */
@@ -125,7 +125,8 @@ public record LocalServerSettings(
         all,
         dropsDefault ? common.hba() : Stream.concat(hba.stream(), common.hba().stream()).toList(),
         Stream.concat(ident.stream(), common.ident().stream()).toList(),
-        configuration);
+        configuration,
+        tls);
   }
 
   /** Without the cluster's configuration, the server's files must stay as they are. */
@@ -137,7 +138,8 @@ public record LocalServerSettings(
       Map<String, String> changedParameters,
       List<String> changedHba,
       List<String> changedIdent,
-      ClusterConfiguration changedCluster) {
+      ClusterConfiguration changedCluster,
+      PostgresTls changedTls) {
     return new LocalServerSettings(
         binDir,
         dataDir,
@@ -147,7 +149,7 @@ public record LocalServerSettings(
         stateDir,
         listen,
         alsoListen,
-        tls,
+        changedTls,
         admin,
         replication,
         changedParameters,
@@ -171,24 +173,7 @@ public record LocalServerSettings(
   }
 
   public LocalServerSettings withTls(PostgresTls changed) {
-    return new LocalServerSettings(
-        binDir,
-        dataDir,
-        walDir,
-        configFile,
-        hbaFile,
-        stateDir,
-        listen,
-        alsoListen,
-        changed,
-        admin,
-        replication,
-        parameters,
-        hba,
-        ident,
-        roles,
-        cluster,
-        times);
+    return with(parameters, hba, ident, cluster, changed);
   }
 
   public TlsDirectory tlsDirectory() {
