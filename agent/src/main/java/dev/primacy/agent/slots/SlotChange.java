@@ -17,6 +17,12 @@ sealed interface SlotChange {
 
   record Drop(String name, String reason) implements SlotChange {}
 
+  /**
+   * Drops a copy whose original still exists. It is not noted as dropped, or the other standbys
+   * would drop their good copies after this node's promotion.
+   */
+  record Discard(String name) implements SlotChange {}
+
   /** Drops a slot that is about to fill the disk, even if a program reads it. */
   record GiveUp(String name, long keptBytes) implements SlotChange {}
 

@@ -2,6 +2,7 @@ package dev.primacy.agent.slots;
 
 import dev.primacy.agent.slots.SlotChange.Advance;
 import dev.primacy.agent.slots.SlotChange.Create;
+import dev.primacy.agent.slots.SlotChange.Discard;
 import dev.primacy.agent.slots.SlotChange.Drop;
 import dev.primacy.agent.slots.SlotChange.ForgetReplaced;
 import dev.primacy.agent.slots.SlotChange.ForgetUsed;
@@ -91,6 +92,12 @@ record SlotEditor(
       }
       case Drop(String name, String reason) -> {
         return drop(name, reason);
+      }
+      case Discard(String name) -> {
+        if (!drop(name, "it or its original has lost its position; it is created again")) {
+          return false;
+        }
+        new ForeignSlotsFile(instance.config().dataDir()).forget(name);
       }
       case GiveUp(String name, long keptBytes) -> {
         return giveUp(name, keptBytes);

@@ -3,6 +3,7 @@ package dev.primacy.agent.slots;
 import dev.primacy.agent.copy.CloneSlots;
 import dev.primacy.agent.slots.SlotChange.Advance;
 import dev.primacy.agent.slots.SlotChange.Create;
+import dev.primacy.agent.slots.SlotChange.Discard;
 import dev.primacy.agent.slots.SlotChange.Drop;
 import dev.primacy.agent.slots.SlotChange.ForgetReplaced;
 import dev.primacy.agent.slots.SlotChange.ForgetUsed;
@@ -181,7 +182,7 @@ final class SlotPlan {
         if (copy.lost()
             ? position.filter(server::isBeyondLimit).isEmpty()
             : copy.position().isPresent() && position.isEmpty()) {
-          drop(copy, "it or its original has lost its position; it is created again");
+          changes.add(new Discard(copy.name()));
         }
       } else if (SlotNames.isOfNode(copy.name())) {
         drop(copy, NO_SUCH_NODE);

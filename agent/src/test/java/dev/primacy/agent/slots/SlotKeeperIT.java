@@ -251,6 +251,20 @@ class SlotKeeperIT {
   }
 
   @Test
+  void aDiscardedCopyIsNotNotedAsDropped() throws Exception {
+    create(b, "barman");
+    new ForeignSlotsFile(b.config.dataDir()).keep("barman");
+    b.execute("select pg_create_physical_replication_slot('s' || i) from generate_series(1, 9) i");
+    a.execute("select pg_create_physical_replication_slot('barman')");
+    attach();
+
+    await(() -> finds(b, SERVER_FINDING_KIND_SLOTS_NOT_KEPT));
+    assertThat(b.config.dataDir().resolve("pg_replslot/primacy.slots"))
+        .content()
+        .doesNotContain("barman");
+  }
+
+  @Test
   void aCloneKeepsItsWalBeforeItsBackupBegins() throws Exception {
     List<String> options = new CloneSlots(b.config).create(a.config.listen());
     assertThat(slot(a, options.getLast().replace("--slot=", ""), "restart_lsn")).isNotEmpty();

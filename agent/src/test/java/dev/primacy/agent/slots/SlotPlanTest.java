@@ -65,7 +65,7 @@ class SlotPlanTest {
           no room for all | x y z | barman@60 | - | Create _b 90 | SLOTS_NOT_KEPT
           never beyond its own WAL | _b@90 | _b@120 barman@120 | - | Advance _b 100, Create barman 100 | -
           original is behind | _b@90 | _b@70 | - | Reset _b 70 | -
-          original has no position | _b@90 | _b | - | Drop _b | -
+          original has no position | _b@90 | _b | - | Discard _b | -
           former primary holds rows | _b@80:rows | - | - | Advance _b 90, Reset _b 90 | -
           read by a cascading standby | _b@80:active | - | - | - | -
           made by hand | _b@90 mine@70 other@70 | mine@80 | - | - | -
@@ -75,7 +75,7 @@ class SlotPlanTest {
           archive slot not there yet | _b@90 __archive@70 | - | archives | - | -
           archive switched off | _b@90 __archive@70 | - | - | Drop __archive | -
           beyond the limit | _b@90 barman:lost | barman@30 | - | - | SLOTS_NOT_KEPT
-          within the limit again | _b@90 barman:lost | barman@60 | - | Drop barman | SLOTS_NOT_KEPT
+          within the limit again | _b@90 barman:lost | barman@60 | - | Discard barman | SLOTS_NOT_KEPT
           beyond the disk | _b@90 | barman@10 | - | - | SLOTS_NOT_KEPT
           replaced, still on the primary | _b@90 old@80 | old@80 | adopted | - | -
           replaced, gone on the primary | _b@90 old@80 | - | adopted | Drop old | -
@@ -202,6 +202,7 @@ class SlotPlanTest {
       case SlotChange.Advance c -> c.name() + " " + c.position().value();
       case SlotChange.Reset c -> c.name() + " " + c.position().value();
       case SlotChange.Drop c -> c.name();
+      case SlotChange.Discard c -> c.name();
       case SlotChange.GiveUp c -> c.name() + " " + c.keptBytes();
       case SlotChange.TerminateWalsender c -> Integer.toString(c.pid());
       case SlotChange.ForgetReplaced c -> c.name();
