@@ -1,6 +1,7 @@
 package dev.primacy.core.candidate;
 
 import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
@@ -41,8 +42,26 @@ public record MissingWal(FailoverCandidate candidate, Optional<Position> seen, l
     }
     Optional<Position> sampled =
         Stream.concat(view.lastSampled().stream(), knownEarlier.stream()).max(Position::compareTo);
-    return of(
-        candidate, primaryEpoch.writtenLineage(), sampled, others(view, primaryEpoch, candidate));
+    MissingWal missing =
+        of(
+            candidate,
+            primaryEpoch.writtenLineage(),
+            sampled,
+            others(view, primaryEpoch, candidate));
+    return knownEarlier.isEmpty() && hasEndedUnseen(view, primaryEpoch)
+        ? new MissingWal(candidate, Optional.empty(), missing.atLeast)
+        : missing;
+  }
+
+  /** Whether the primary's agent has reported its end, but too long after the last sample. */
+  private static boolean hasEndedUnseen(ClusterView view, PrimaryEpoch primaryEpoch) {
+    return view.unseenBytes().isEmpty()
+        && view.observations(primaryEpoch.primary())
+            .report()
+            .map(heard -> heard.report().server())
+            .filter(s ->
+                !(s instanceof ObservedServer.Primary || s instanceof ObservedServer.Unresponsive))
+            .isPresent();
   }
 
   /** Returns the number of missing bytes; empty if only a part of it is known. */

@@ -4,6 +4,8 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.candidate.MissingWal;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.node.AgentReport;
@@ -82,6 +84,14 @@ final class SamplesTest {
     reportAll();
     assertThat(controller.view(now).unseenBytes()).isEmpty();
     assertThat(controller.view(now).lastSampled()).as("but not less").hasValue(Texts.at("1:100"));
+
+    var view = controller.view(now);
+    FailoverCandidate standby = FailoverCandidate.potential(view).getLast();
+    assertThat(
+            MissingWal.of(view, view.state().primaryEpochs().getLast(), standby, Optional.empty())
+                .bytes())
+        .as("so the loss is unknown")
+        .isEmpty();
   }
 
   /** The network had held it back: what counts is when the agent made it. */
