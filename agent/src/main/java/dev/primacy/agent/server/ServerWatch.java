@@ -71,6 +71,7 @@ public final class ServerWatch {
    * report of it.
    */
   public LocalFacts addCrashCause(LocalFacts facts) {
+    Optional<String> logged;
     try {
       if (facts.incarnation() != 0 && facts.incarnation() != incarnation) {
         incarnation = facts.incarnation();
@@ -81,7 +82,8 @@ public final class ServerWatch {
           || sinceStart.isEmpty()) {
         return facts;
       }
-      crash = sinceStart.get().findCrash();
+      logged = sinceStart.get().findCrash();
+      crash = logged.or(() -> crash); // a rewind starts and stops the server again
     } catch (IOException e) {
       LOGGER.debug("cannot read the log of PostgreSQL", e);
       return facts;
@@ -89,7 +91,7 @@ public final class ServerWatch {
     // The log may be on the full disk too, and then has no message.
     List<String> causes = new ArrayList<>();
     DiskSpace.describeFull(DiskSpace.measure(config)).ifPresent(causes::add);
-    crash.ifPresent(causes::add);
+    logged.ifPresent(causes::add);
     return causes.isEmpty() ? facts : facts.withCrashCause(String.join("; ", causes));
   }
 

@@ -73,6 +73,8 @@ final class ServerWatchTest {
     LocalFacts down = FactsBuilder.facts(new ObservedServer.Down(false)).incarnation(0).build();
     assertThat(watch.addCrashCause(down).shutdown().orElseThrow().crashCause())
         .isEqualTo("PANIC: no space");
+    log("LOG:  starting PostgreSQL 15.8");
+    assertThat(watch.addCrashCause(down)).as("a later stop").isEqualTo(down);
     assertThat(runRounds(4)).contains("PANIC: no space");
     details.getReplayPaceBuilder().setStreaming(true);
     assertThat(runRounds(2)).isEmpty();

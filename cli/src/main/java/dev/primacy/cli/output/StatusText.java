@@ -15,6 +15,7 @@ import static java.util.stream.Collectors.joining;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Copying;
 import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.Disk;
 import dev.primacy.api.v1.Durability;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
@@ -35,6 +36,7 @@ import dev.primacy.manager.diagnostics.ObservedClusterDiagnostics;
 import dev.primacy.manager.diagnostics.PauseDiagnostics;
 import dev.primacy.wire.ValueMapper;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -106,7 +108,9 @@ public final class StatusText {
     if (cluster.getNodesCount() > 0) {
       Columns columns =
           new Columns(style, "  ")
-              .head("NODE", "ADDRESS", "ROLE", "STATE", "TL", "LSN", "LAG", "TIME", "VERDICT");
+              .head(
+                  "NODE", "ADDRESS", "ROLE", "STATE", "TL", "LSN", "LAG", "TIME", "PG", "FREE",
+                  "VERDICT");
       cluster.getNodesList().forEach(node -> columns.row(cells(cluster, node)));
       lines.addAll(columns.lines());
       cluster.getNodesList().forEach(this::addActivity);
@@ -206,6 +210,7 @@ public final class StatusText {
 
   private Cell[] cells(ClusterStatus cluster, NodeStatus node) {
     boolean isPrimary = node.getRole() == Role.ROLE_PRIMARY;
+    boolean isSilent = node.getState().equals("silent");
     return new Cell[] {
       Cell.of(node.getName(), isPrimary ? Tone.STRONG : Tone.PLAIN),
       Cell.of(node.getAddress()),
@@ -215,8 +220,21 @@ public final class StatusText {
       Cell.number(known(node.getLsn())),
       Cell.number(known(node.hasLagBytes() ? Amounts.bytes(node.getLagBytes()) : "")),
       Cell.number(known(node.hasLagMillis() ? Amounts.millis(node.getLagMillis()) : "")),
+      Cell.number(known(isSilent ? "" : node.getDetails().getServerVersion())),
+      Cell.number(known(isSilent ? "" : formatFreeSpace(node.getDetails().getDisksList()))),
       verdict(cluster, node)
     };
+  }
+
+  /** Shows the fullest disk, and names it if there are several. */
+  private static String formatFreeSpace(List<Disk> disks) {
+    return disks.stream()
+        .min(
+            Comparator.comparingDouble(disk -> (double) disk.getFreeBytes() / disk.getTotalBytes()))
+        .map(disk ->
+            Amounts.bytes(disk.getFreeBytes())
+                + (disks.size() > 1 ? " (" + disk.getContent() + ")" : ""))
+        .orElse("");
   }
 
   private static String state(NodeStatus node) {

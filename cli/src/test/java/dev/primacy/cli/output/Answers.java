@@ -6,6 +6,7 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Completeness;
 import dev.primacy.api.v1.CompletenessKind;
 import dev.primacy.api.v1.Count;
+import dev.primacy.api.v1.Disk;
 import dev.primacy.api.v1.Durability;
 import dev.primacy.api.v1.FailoverBudget;
 import dev.primacy.api.v1.FencingEvidence;
@@ -24,6 +25,7 @@ import dev.primacy.api.v1.Position;
 import dev.primacy.api.v1.Ranked;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.Seen;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.Standing;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.Timeline;
@@ -65,7 +67,14 @@ public final class Answers {
                 .addSyncStandbys("n3")
                 .setRequired(1))
         .addNodes(
-            node("n1", Role.ROLE_STANDBY, "streaming").setLagBytes(2_097_152).setLagMillis(1_500))
+            node("n1", Role.ROLE_STANDBY, "streaming")
+                .setLagBytes(2_097_152)
+                .setLagMillis(1_500)
+                .setDetails(
+                    ServerDetails.newBuilder()
+                        .setServerVersion("17.5")
+                        .addDisks(disk("data", 5))
+                        .addDisks(disk("WAL", 2))))
         .addNodes(node("n2", Role.ROLE_PRIMARY, "running"))
         .addNodes(
             node("n3", Role.ROLE_STANDBY, "silent")
@@ -85,6 +94,14 @@ public final class Answers {
         .setTimeline(2)
         .setLsn("16/B374D848")
         .setVerdict(Verdict.VERDICT_HEALTHY);
+  }
+
+  private static Disk disk(String content, long freeGigabytes) {
+    return Disk.newBuilder()
+        .setContent(content)
+        .setFreeBytes(freeGigabytes << 30)
+        .setTotalBytes(10L << 30)
+        .build();
   }
 
   private static ManagerStatus manager(String id, ManagerRole role) {

@@ -37,10 +37,10 @@ final class StatusTextTest {
                 """
                 orders  epoch 2  needs attention  primary n2
                   commits wait for 1 of (n1 n3)
-                  NODE  ADDRESS          ROLE     STATE      TL          LSN     LAG   TIME  VERDICT
-                  n1    n1.example:5432  standby  streaming   2  16/B374D848  2.0 MB  1.5 s  healthy
-                  n2    n2.example:5432  primary  running     2  16/B374D848       -      -  healthy
-                  n3    n3.example:5432  standby  silent      -            -       -      -  unknown
+                  NODE  ADDRESS          ROLE     STATE      TL          LSN     LAG   TIME    PG          FREE  VERDICT
+                  n1    n1.example:5432  standby  streaming   2  16/B374D848  2.0 MB  1.5 s  17.5  2.0 GB (WAL)  healthy
+                  n2    n2.example:5432  primary  running     2  16/B374D848       -      -     -             -  healthy
+                  n3    n3.example:5432  standby  silent      -            -       -      -     -             -  unknown
                   n3: pg_basebackup failed: no space left; for details, type on that host: journalctl -u primacy-agent
 
                 managers
