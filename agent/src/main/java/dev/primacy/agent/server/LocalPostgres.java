@@ -201,8 +201,11 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   }
 
   private LocalFacts addEffectResults(LocalFacts seen) {
+    // While the next attempt copies, the cause of the last failure is gone.
+    boolean copies =
+        parts.copying.at(System.nanoTime()).filter(copy -> copy.getDoneBytes() > 0).isPresent();
     return parts.rebuilder.addRewindState(
-        effects.lastFailure().map(seen::withTrouble).orElse(seen));
+        effects.lastFailure().filter(_ -> !copies).map(seen::withTrouble).orElse(seen));
   }
 
   private ServerDetails.Builder collectBasicDetails(LocalFacts facts) {

@@ -121,6 +121,13 @@ class MountPointsIT {
     for (int i = 0; i < 5; i++) {
       source.execute("select pg_logical_emit_message(false, '', '')", "select pg_switch_wal()");
     }
+    // Otherwise pg_rewind would make room by deleting them.
+    String oldest = DivergedServers.names(source.config.directory().wal()).getFirst();
+    for (String name : DivergedServers.names(a.config.directory().wal())) {
+      if (name.compareTo(oldest) < 0) {
+        Files.delete(a.config.directory().wal().resolve(name));
+      }
+    }
     leaveLittleSpace("a/data/pg_wal");
     Path filler = ROOT.resolve("a/data/pg_wal/other");
     for (Class<?> left : List.of(ObservedServer.Down.class, ObservedServer.Absent.class)) {

@@ -24,7 +24,7 @@ record ReinitHandler(ReplicatedClusters clusters) {
     ClusterState state = view.state();
     NodeId node = ReplicatedClusters.node(state, request.getNode());
     ReplicatedClusters.requireNoPause(state, node);
-    if (state.nodes().find(node).flatMap(Node::rebuild).isPresent() && !isCatchingUp(view, node)) {
+    if (state.nodes().find(node).flatMap(Node::rebuild).isPresent() && !givesWay(view, node)) {
       return ReinitNodeResponse.newBuilder().setUnderWay(true).build();
     }
     Optional<ReinitPreflight.Obstacle> obstacle = ReinitPreflight.of(view, node);
@@ -40,18 +40,19 @@ record ReinitHandler(ReplicatedClusters clusters) {
     return ReinitNodeResponse.getDefaultInstance();
   }
 
-  /** Such a rebuild keeps the data, and may wait long for the archive. A new order ends it. */
-  private static boolean isCatchingUp(ClusterView view, NodeId node) {
-    return view.state()
-            .nodes()
-            .find(node)
-            .flatMap(Node::rebuild)
-            .filter(rebuild -> rebuild.reason() == RebuildReason.WAL_REMOVED)
-            .isPresent()
-        && view.report(node)
-            .filter(
-                report -> report.server().equals(ObservedServer.Unresponsive.replayingArchive()))
-            .isPresent();
+  /**
+   * A catch-up may wait long for the archive, and a failed rewind for disk space. A new order ends
+   * both.
+   */
+  private static boolean givesWay(ClusterView view, NodeId node) {
+    RebuildReason reason =
+        view.state().nodes().find(node).flatMap(Node::rebuild).orElseThrow().reason();
+    return view.report(node)
+        .filter(report ->
+            reason == RebuildReason.WAL_REMOVED
+                ? report.server().equals(ObservedServer.Unresponsive.replayingArchive())
+                : reason == RebuildReason.DIVERGED && report.facts().trouble().isPresent())
+        .isPresent();
   }
 
   private static boolean isEarly(ReinitPreflight.Obstacle obstacle, ClusterState state) {

@@ -51,6 +51,18 @@ final class ReinitHandlerTest {
   }
 
   @Test
+  void aRewindGivesWayOnlyWhenItHasFailed() {
+    cluster
+        .pendingRule(1, "b")
+        .activate()
+        .apply(new OrderRebuild(new NodeId("c"), RebuildReason.DIVERGED));
+    cluster.sees("c", new ObservedServer.Down(false));
+    assertThat(request("c").getUnderWay()).isTrue();
+    cluster.facts("c", f -> f.trouble("the rewind waits for space"));
+    assertThat(request("c").getUnderWay()).isFalse();
+  }
+
+  @Test
   void aLackOfStandbysIsOnlyEarlyWhileTheRuleChanges() {
     assertThat(ReplicatedClusters.lackOfStandbys(cluster.view()))
         .isEqualTo(Refusal.Reason.NOT_READY);
