@@ -79,6 +79,7 @@ public final class Agent implements AutoCloseable {
   private static final Duration FOR_MANAGERS = Duration.ofSeconds(15);
   // A manager may restart together with this agent, and be needed for a majority.
   private static final Duration FOR_RESTARTING_MANAGERS = Duration.ofSeconds(60);
+  private static final Duration FOR_CRASH_CAUSE = Duration.ofMillis(50);
   private static final Duration FOR_REPORT = Duration.ofSeconds(2);
   private static final Duration FOR_SERVER_END = Duration.ofSeconds(10);
   private static final Duration INTERVAL = Duration.ofMillis(20);
@@ -540,7 +541,7 @@ public final class Agent implements AutoCloseable {
     server.remoteApply(made.memory().goal().asPrimary().map(Goal.BePrimary::remoteApply));
     AgentReport report =
         made.with(nodeSettings) // a reload may have changed the tags
-            .with(serverWatch.addCrashCause(made.facts()));
+            .with(serverWatch.addCrashCause(made.facts(), FOR_CRASH_CAUSE));
 
     ServerDetails.Builder observed = server.details().toBuilder();
     watchdog.ifPresent(device -> device.describe(observed));

@@ -85,8 +85,12 @@ public final class CloneSlots {
     }
   }
 
-  private String newName(Address source) throws IOException {
+  public void releaseAll() throws IOException {
     release(Optional.empty());
+  }
+
+  private String newName(Address source) throws IOException {
+    releaseAll();
     String name = PREFIX + Long.toHexString(new SecureRandom().nextLong());
     DurableFiles.write(
         slotsFile, DurableFiles.read(slotsFile).orElse("") + source + " " + name + "\n");

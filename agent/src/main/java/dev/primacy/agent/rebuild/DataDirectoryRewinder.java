@@ -165,9 +165,10 @@ final class DataDirectoryRewinder {
    * server must be stopped.
    */
   EffectOutcome prepare(Deadline deadline) throws SQLException, IOException {
-    // Not earlier, because the server's last restartpoint may have deleted WAL.
+    // Not earlier, because the server's last restartpoint may have deleted WAL. A repeated
+    // attempt first deletes what the last one has copied.
     Optional<String> full = DiskSpace.describeFull(DiskSpace.measure(config));
-    if (full.isPresent()) {
+    if (full.isPresent() && !isRepeated()) {
       return EffectOutcome.failed(full.get());
     }
     HostOwnedFiles files = new HostOwnedFiles(config);
@@ -357,7 +358,9 @@ final class DataDirectoryRewinder {
       throws IOException {
     List<Path> files = new ArrayList<>(target().segments().from(new Fork(1, redo), segmentBytes));
     // The rewind needs room for the source's WAL as well.
-    CopySpace.require(target().path(), 2 * segmentBytes * files.size());
+    boolean isOneDisk =
+        Files.getFileStore(target().path()).equals(Files.getFileStore(target().wal()));
+    CopySpace.require(target().path(), (isOneDisk ? 2 : 1) * segmentBytes * files.size());
     files.addAll(target().history().files());
     return instance
         .replacementPaths()

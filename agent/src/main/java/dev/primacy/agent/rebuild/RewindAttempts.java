@@ -75,13 +75,17 @@ final class RewindAttempts {
     if (shortage.isPresent()) {
       String message =
           shortage.get()
-              + "; the rewind waits for space, and continues when you have freed some or enlarged the disk";
+              + "; the rewind waits for space, and continues when you have freed some or enlarged the disk; to clone the node instead: primacy reinit NODE";
       spaceWait = Optional.of(new SpaceWait(message, disks, Deadline.in(LONGEST_SPACE_WAIT)));
       return EffectOutcome.failed(message);
     }
     errors += isTransient ? 0 : 1;
     givenUp = givenUp || errors >= MOST_ERRORS;
     return EffectOutcome.failed(reason);
+  }
+
+  boolean waitsForSpace() {
+    return spaceWait.isPresent();
   }
 
   void giveUp() {

@@ -1,5 +1,6 @@
 package dev.primacy.agent.rebuild;
 
+import dev.primacy.agent.archive.WalArchive;
 import dev.primacy.agent.copy.CloneSlots;
 import dev.primacy.agent.copy.LongStatement;
 import dev.primacy.agent.lifecycle.ReplayUnblocker;
@@ -153,8 +154,17 @@ public final class StandbyRebuilder {
     }
   }
 
-  private EffectOutcome recordFailure(String reason, boolean isTransient) {
-    return attempts.recordFailure(reason, isTransient, DiskSpace.measure(instance.config()));
+  private EffectOutcome recordFailure(String reason, boolean isTransient)
+      throws IOException, SQLException {
+    EffectOutcome failure =
+        attempts.recordFailure(reason, isTransient, DiskSpace.measure(instance.config()));
+    return withoutLock(() -> {
+      // The slot would fill the primary's pg_wal, which the rewind copies.
+      if (attempts.waitsForSpace() && WalArchive.of(instance).isConfigured()) {
+        slots.releaseAll();
+      }
+      return failure;
+    });
   }
 
   /** Adds to the facts whether a rewind has failed or was interrupted, and can be tried again. */

@@ -27,6 +27,8 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,9 +52,10 @@ public final class ServerWatch {
   private volatile List<Disk> disks = List.of();
   private volatile Optional<String> crash = Optional.empty();
 
-  // Only the control thread uses these.
-  private long incarnation;
-  private Optional<ServerLogExcerpt> sinceStart = Optional.empty();
+  private final BackgroundTask logReader = BackgroundTask.named("crash-cause");
+  private volatile Optional<ServerLogExcerpt> sinceStart = Optional.empty();
+  private volatile String crashCause = "";
+  private long incarnation; // only the control thread uses it
 
   // Only the rounds use these.
   private final Map<ServerFindingKind, Integer> roundsSeen = new EnumMap<>(ServerFindingKind.class);
@@ -69,30 +72,38 @@ public final class ServerWatch {
   /**
    * Adds the cause of a crash. That cannot wait for a round, because the managers record the first
    * report of it.
+   *
+   * @param limit how long a slow or hung disk may delay that report
    */
-  public LocalFacts addCrashCause(LocalFacts facts) {
-    Optional<String> logged;
-    try {
-      if (facts.incarnation() != 0 && facts.incarnation() != incarnation) {
-        incarnation = facts.incarnation();
-        sinceStart = Optional.of(ServerLogExcerpt.begin(config));
-      }
-      if (!(facts.server() instanceof ObservedServer.Down down)
-          || down.end().isPresent()
-          || sinceStart.isEmpty()) {
-        return facts;
-      }
-      logged = sinceStart.get().findCrash();
-      crash = logged.or(() -> crash); // a rewind starts and stops the server again
-    } catch (IOException e) {
-      LOGGER.debug("cannot read the log of PostgreSQL", e);
-      return facts;
+  public LocalFacts addCrashCause(LocalFacts facts, Duration limit) {
+    boolean isNew = facts.incarnation() != incarnation;
+    boolean hasCrashed = facts.server() instanceof ObservedServer.Down down && down.end().isEmpty();
+    incarnation = facts.incarnation();
+    if (hasCrashed) {
+      logReader.request(this::readCrashCause);
+    } else if (isNew && incarnation != 0) {
+      logReader.enqueue(this::skipOldLog);
     }
-    // The log may be on the full disk too, and then has no message.
-    List<String> causes = new ArrayList<>();
-    DiskSpace.describeFull(DiskSpace.measure(config)).ifPresent(causes::add);
-    logged.ifPresent(causes::add);
-    return causes.isEmpty() ? facts : facts.withCrashCause(String.join("; ", causes));
+    if (isNew) {
+      boolean _ = logReader.awaitIdle(limit);
+    }
+    return hasCrashed && !crashCause.isEmpty() ? facts.withCrashCause(crashCause) : facts;
+  }
+
+  private void skipOldLog() throws IOException {
+    crashCause = "";
+    sinceStart = Optional.of(ServerLogExcerpt.begin(config));
+  }
+
+  private void readCrashCause() throws IOException {
+    if (sinceStart.isPresent()) {
+      Optional<String> logged = sinceStart.get().findCrash();
+      crash = logged.or(() -> crash); // a rewind starts and stops the server again
+      // The log may be on the full disk too, and then has no message.
+      crashCause =
+          Stream.concat(DiskSpace.describeFull(DiskSpace.measure(config)).stream(), logged.stream())
+              .collect(Collectors.joining("; "));
+    }
   }
 
   /** Adds the results of the last round, and begins the next if it is due. */

@@ -54,8 +54,8 @@ class MountPointsIT {
           """
           umask 022
           disk() { mkdir -p $1; mount -t tmpfs -o size=$2,mode=755 none $1; chown postgres: $1; mkdir -m 700 $1/lost+found; }
-          disk $ROOT 400m; cd $ROOT
-          disk a/data 400m; disk a/data/pg_wal 400m; disk space 100m; disk c/data 200m; disk d 300m; disk e 300m
+          disk $ROOT 900m; cd $ROOT
+          disk a/data 400m; disk a/data/pg_wal 600m; disk space 100m; disk c/data 200m; disk d 300m; disk e 300m
           mkdir -p a/state b/state b/bound c/state other; chown postgres: */state other
           mount --bind other b/bound; ln -s bound b/data; chmod 750 other
           touch c/data/lost+found/rescued
