@@ -145,6 +145,19 @@ groups:
         annotations:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} has a problem: run primacy status to see it"
 
+      - alert: PrimacyDiskFull
+        expr: max by (cluster, node) (primacy_diagnostic{code="disk_full"})
+        labels: {severity: critical}
+        annotations:
+          summary: "a disk of {{ $labels.node }} in {{ $labels.cluster }} is full, or nearly so: run primacy check"
+
+      - alert: PrimacyDiskLow
+        expr: max by (cluster, node) (primacy_diagnostic{code="disk_low"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "a disk of {{ $labels.node }} in {{ $labels.cluster }} has little free space: run primacy check"
+
       - alert: PrimacyArchiverBehind
         expr: max by (cluster) (primacy_diagnostic{code=~"archiver_fails|archiver_lags|archived_file_differs|archived_file_not_compared"})
         for: 2m
@@ -172,7 +185,7 @@ groups:
           max by (cluster, code) (primacy_diagnostic{severity="problem",
           code!~"adoption_waits|archive_hole|archive_not_readable|archived_file_differs|archived_file_not_compared|archiver_fails",
           code!~"archiver_lags|archiver_off|backup_verify_failed|backup_verify_overdue|certificate_expires|commits_wait",
-          code!~"controller_failed|failover_delayed|failover_impossible|failover_slow|foreign_timeline|history_not_archived",
+          code!~"controller_failed|disk_full|failover_delayed|failover_impossible|failover_slow|foreign_timeline|history_not_archived",
           code!~"manager_outside_group|manager_unreachable|managers_on_primary|no_primary|node_error|observed_node_not_ready",
           code!~"pause_overdue|paused|pooler_error|primary_in_doubt|restart_pending|role_change_failed",
           code!~"standby_not_ready|timeline_clash|unexpected_primary|unprotected_writer|zone_promise_broken"})
@@ -195,10 +208,10 @@ groups:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} has stopped trying to clone the primary"
 
       - alert: PrimacyCertificateExpires
-        expr: max by (cluster) (primacy_diagnostic{code="certificate_expires"})
+        expr: max by (cluster, node) (primacy_diagnostic{code="certificate_expires"})
         labels: {severity: warning}
         annotations:
-          summary: "the certificate of a manager or an agent expires within 30 days: run primacy check"
+          summary: "the certificate of {{ $labels.node }} expires within 30 days: run primacy check"
 
       - alert: PrimacyPoolerInTrouble
         expr: max by (cluster) (primacy_diagnostic{code="pooler_error"})

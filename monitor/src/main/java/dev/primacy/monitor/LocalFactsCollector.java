@@ -409,6 +409,7 @@ public final class LocalFactsCollector implements AutoCloseable {
     return ReplayPace.newBuilder()
         .setDelayMillis(Math.toIntExact(state.settings().applyDelayMillis()))
         .setStreaming(state.streaming())
+        .setWaitsForDelay(state.heldUp().equals(Optional.of(ReplayBlockReason.DELAYED)))
         .setInConflict(state.heldUp().equals(Optional.of(ReplayBlockReason.IN_CONFLICT)))
         .setPaused(state.heldUp().equals(Optional.of(ReplayBlockReason.PAUSED)));
   }

@@ -47,7 +47,8 @@ public final class CertificateDiagnostics {
         certificate.getRemainingSeconds() < 0
             ? "expired %d days ago".formatted(-days(certificate))
             : "expires in %d days".formatted(days(certificate));
-    return CERTIFICATE_EXPIRES.create(
+    return CERTIFICATE_EXPIRES.createFor(
+        certificate.getHolder().replaceFirst(".*[ /]", ""),
         "the certificate of %s %s; 30 days after its end, failovers may stop working"
             .formatted(certificate.getHolder(), when),
         "replace its file by a new one: primacy cert issue " + certificate.getHolder());

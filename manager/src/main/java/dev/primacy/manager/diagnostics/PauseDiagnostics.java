@@ -57,7 +57,7 @@ public final class PauseDiagnostics {
         found.add(
             PAUSE_UNCONFIRMED.createFor(
                 node,
-                node + ": its agent has not confirmed the pause",
+                node + ": its agent has not confirmed the pause" + describeChange(cluster, node),
                 "wait for that before you work on its server; if this lasts, see that agent's log"));
       }
     }
@@ -66,6 +66,16 @@ public final class PauseDiagnostics {
   public static List<String> describe(String cluster, Pause pause) {
     return List.of(
         describeStart(pause), describeEffect(pause) + "; " + TO_END + resume(cluster, pause));
+  }
+
+  private static String describeChange(ClusterStatus cluster, String node) {
+    return cluster.getNodesList().stream()
+        .filter(each -> each.getName().equals(node))
+        .map(each -> each.getDetails().getUnfinishedChange())
+        .filter(change -> !change.isEmpty())
+        .map(change -> ", because it still " + change)
+        .findFirst()
+        .orElse("");
   }
 
   private static String describeStart(Pause pause) {

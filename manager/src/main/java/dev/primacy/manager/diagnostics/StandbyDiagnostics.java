@@ -142,7 +142,7 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
    */
   private Optional<Diagnostic> findDelay() {
     ReplayPace pace = node.getDetails().getReplayPace();
-    if (pace.getDelayMillis() == 0 || pace.getPaused() || node.getReplayBacklogBytes() == 0) {
+    if (!pace.getWaitsForDelay()) {
       return Optional.empty();
     }
     return Optional.of(

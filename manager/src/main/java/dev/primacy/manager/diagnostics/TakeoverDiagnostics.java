@@ -52,12 +52,18 @@ final class TakeoverDiagnostics {
             .filter(node -> node.getName().equals(cluster.getPrimary()))
             .allMatch(node -> node.getTrouble().isEmpty())
         && cluster.getNodesList().stream()
-            .flatMap(node -> node.getDetails().getFindingsList().stream())
-            .noneMatch(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_UNVERIFIED_SERVER)
+            .noneMatch(
+                node -> hasFinding(node, ServerFindingKind.SERVER_FINDING_KIND_UNVERIFIED_SERVER))
         && !MISSING_ON_HOST.isIn(cluster.getDiagnosticsList())
         && cluster.getNodesList().stream()
             .filter(node -> node.getName().equals(cluster.getWriteGap().getCandidate()))
-            .noneMatch(node -> StandbyDiagnostics.isObstacle(node.getTakeoverObstacle()));
+            .noneMatch(node ->
+                StandbyDiagnostics.isObstacle(node.getTakeoverObstacle())
+                    || hasFinding(node, ServerFindingKind.SERVER_FINDING_KIND_DISK_FULL));
+  }
+
+  private static boolean hasFinding(NodeStatus node, ServerFindingKind kind) {
+    return node.getDetails().getFindingsList().stream().anyMatch(f -> f.getKind() == kind);
   }
 
   /** Whether the working managers on other hosts than the primary's are no majority. */

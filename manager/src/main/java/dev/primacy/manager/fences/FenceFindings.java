@@ -87,8 +87,8 @@ public final class FenceFindings {
         add(
             view.state().policy().required() > 0 ? FENCE_READY : FENCE_IN_DOUBT,
             node,
-            "the watchdog %s of %s is never armed, because this cluster uses no lease (docs/guides/fencing.md)"
-                .formatted(device, node),
+            "%s: the watchdog %s is never armed, because this cluster uses no lease (docs/guides/fencing.md)"
+                .formatted(node, device),
             "");
       } else {
         add(FENCE_READY, node, "the watchdog %s of %s %s".formatted(device, node, use(node)), "");

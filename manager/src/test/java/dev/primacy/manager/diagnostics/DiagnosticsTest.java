@@ -134,14 +134,14 @@ final class DiagnosticsTest {
             .getNodesBuilder(2)
             .setState("connecting")
             .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_NOT_STREAMING);
-    late.setReplayBacklogBytes(4096)
-        .getDetailsBuilder()
+    late.getDetailsBuilder()
         .getReplayPaceBuilder()
-        .setDelayMillis(3_600_000);
+        .setDelayMillis(3_600_000)
+        .setWaitsForDelay(true);
     assertThat(diagnose())
         .noneMatch(Diagnostics::isProblem)
         .anyMatch(DELAYED_STANDBY_REPLAYS::matches);
-    late.setReplayBacklogBytes(0);
+    late.getDetailsBuilder().getReplayPaceBuilder().setWaitsForDelay(false);
     assertThat(listCodes()).startsWith("standby_not_ready");
   }
 
@@ -180,5 +180,16 @@ final class DiagnosticsTest {
   void theFailoverOfAnAsynchronousClusterNamesItsPrice() {
     cluster.getPolicyBuilder().setRequired(0);
     assertThat(diagnose().getLast().getMessage()).contains("would work now", "may lose");
+  }
+
+  @Test
+  void promisesNoFailoverToAFullDisk() {
+    cluster
+        .getNodesBuilder(1)
+        .getDetailsBuilder()
+        .addFindingsBuilder()
+        .setKind(ServerFindingKind.SERVER_FINDING_KIND_DISK_FULL)
+        .setRemedy("add space");
+    assertThat(listCodes()).startsWith("disk_full").doesNotContain("failover_ready");
   }
 }
